@@ -117,7 +117,7 @@ package struct FoundRecords: Hashable, Sendable {
     package init() {}
 
     /// The release whose layouts the packets have (AG-14).
-    package var release: Release { hasFlagBits ? Release(3, 5, 0) : Release(4, 0, 1) }
+    package var release: Release { ReplicationLayouts.release(withFlagBits: hasFlagBits) }
 
     /// Decodes the packets as a sync from `node`. Returns nil if they are damaged.
     package func replica(of node: Int32) -> Replica? {

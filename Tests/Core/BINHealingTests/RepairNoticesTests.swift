@@ -1,5 +1,6 @@
 import BINHealing
 import BINMessages
+import BINReplica
 import BINWire
 import Testing
 
@@ -21,9 +22,9 @@ import Testing
             let opened = try OpenedPacket(bytes, PacketHeader(datagram: bytes, framing: .v2_3))
             let layout = ReplicationLayouts(Pair.packets.release).sync ?? .a
             let message = try GenericMessage(decoding: bytes, range: opened.body, in: layout)
-            let subject = RepairNotices.subject(
+            let subject = RepairNotice(
                 tag: Array(packet[message.tag.range]), message: Array(packet[message.message.range]))
-            return "\(opened.routing?.destination ?? 0): \(subject?.node ?? 0) \(subject?.capability ?? "")"
+            return "\(opened.routing?.destination ?? 0): \(subject?.server ?? 0) \(subject?.capability ?? "")"
         }
     }
 
@@ -53,6 +54,6 @@ import Testing
         repair(.gateway, .missing, at: 0)
         let answer = try told(at: 10_000)
         #expect(answer == [])
-        #expect(RepairNotices.subject(tag: Array("script".utf8), message: Array("1 usrloc-contact-repl".utf8)) == nil)
+        #expect(RepairNotice(tag: Array("script".utf8), message: Array("1 usrloc-contact-repl".utf8)) == nil)
     }
 }

@@ -1,5 +1,4 @@
 package import BINFormats
-import BINHealing
 package import BINMessages
 import BINWire
 import ManagementProtocol
@@ -37,12 +36,13 @@ package struct RowCollector: Sendable {
     package static func readsCache(of release: Release) -> Bool { release >= Release(3, 4, 0) }
 
     package mutating func add(cacheSync packet: [UInt8], of release: Release) {
-        let reader = RecordPackets(release, routing: Routing(cluster: 0, source: 0, destination: 0))
-        guard let (capability, _, chunks) = reader?.chunks(inSync: packet), capability == SharedData.cache else {
+        guard let content = SyncContent(packet, sentWith: ReleaseMessages(release)),
+            content.capability == SharedData.cache
+        else {
             obstacle = "a sync of the server cannot be read"
             return
         }
-        for chunk in chunks {
+        for chunk in content.chunks.lazy.map({ Array(packet[$0]) }) {
             guard let entry = try? CacheSyncChunk(decoding: chunk.span.bytes, range: chunk.indices, in: .b) else {
                 obstacle = "a key of the cache does not fit into a sync"
                 return

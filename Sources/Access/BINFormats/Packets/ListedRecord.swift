@@ -135,8 +135,7 @@ extension ListedRecord {
     package init(_ contact: Contact, node: String?) {
         var insert = ContactInsert()
         insert.record = contact.record
-        // Layout K (OpenSIPS 3.6 and later) has branch flags as names, layout J as bits.
-        let layout: ContactLayout = contact.record.branchFlags == 0 ? .k : .j
+        let layout = ReplicationLayouts.contact(withFlagBits: contact.record.branchFlags != 0)
         bytes = contact.texts.bytes
         var lister = FieldLister(source: bytes, capacity: 24)
         try? insert.fields(&lister, in: layout)

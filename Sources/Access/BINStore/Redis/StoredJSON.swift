@@ -12,10 +12,10 @@
             }
             // Branch flags (`cflags`) are a number up to OpenSIPS 3.5, and a list of names since 3.6.
             let isOld = object["cflags"]?.integer != nil
-            let layout: ContactLayout = isOld ? .j : .k
+            let layout = ReplicationLayouts.contact(withFlagBits: isOld)
             let packet = storedPacket(
                 CapabilityName.contacts, type: 3, version: layout.version, fields + [("matchMode", .number("-1"))])
-            var consumer = ReplicationConsumer(release: isOld ? Release(3, 4, 18) : Release(4, 0, 1))
+            var consumer = ReplicationConsumer(release: ReplicationLayouts.release(withFlagBits: isOld))
             consumer.keepsAllBytes = true
             guard let bytes = try? composer.compose(packet).bytes,
                 let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),

@@ -1,4 +1,5 @@
 package import BINMessages
+import BINReplica
 import BINWire
 
 /// Decides when to notify the members that copy a repaired server (HE-33). It does no I/O and reads no clock.
@@ -10,8 +11,6 @@ package struct RepairNotices: Sendable {
     private var latest: [String: Int64] = [:]
     private var afterPause: [String: Int64] = [:]
 
-    /// The tag of the generic message.
-    package static let tag = Array("ext-repaired".utf8)
     /// The longest delays of a notice, in nanoseconds. Each notice causes a sync.
     private static let delay: (usual: Int64, carried: Int64) = (500_000_000, 60_000_000_000)
     private static let capabilities: [Repair.Subject.Kind: String] = [
@@ -44,25 +43,12 @@ package struct RepairNotices: Sendable {
         return due.flatMap { capability in
             (latest[capability], afterPause[capability]) = (nil, nil)
             var (message, texts, routing) = (GenericMessage(), TextArena(), packets.routing)
-            message.tag = texts.add(Self.tag)
-            message.message = texts.add(Self.message(about: capability, on: routing.destination))
+            message.tag = texts.add(RepairNotice.tag)
+            message.message = texts.add(RepairNotice(about: capability, on: routing.destination).message)
             return readers.compactMap { reader -> [UInt8]? in
                 routing.destination = reader
                 return message.packet(in: packets.sync, texts: texts.bytes, routing: routing)
             }
         }
-    }
-
-    /// Returns the text of a notice.
-    package static func message(about capability: String, on server: Int32) -> [UInt8] {
-        Array("\(server) \(capability)".utf8)
-    }
-
-    /// Returns the server and the capability that a generic message names; nil if it is not a notice.
-    package static func subject(tag: [UInt8], message: [UInt8]) -> (node: Int32, capability: String)? {
-        guard tag == Self.tag else { return nil }
-        let words = String(decoding: message.prefix(100), as: UTF8.self).split(separator: " ")
-        guard words.count >= 2, let node = Int32(words[0]) else { return nil }
-        return (node, String(words[1]))
     }
 }

@@ -1,4 +1,5 @@
 import BINMessages
+import BINReplica
 import BINWire
 
 /// A change that an agent or the command `repair` makes on one server.
@@ -97,7 +98,7 @@ extension RecordPackets {
             subject.aor = String(wire: Array(key.group.name.drop { $0 != 0 }.dropFirst()))
             (subject.contact, subject.callID) = (String(wire: key.name), String(wire: key.instance))
         case .dialog: subject.callID = String(wire: key.name)
-        case .gateway: subject.name = gateway(in: version.packet)?.title
+        case .gateway: subject.name = Gateway.set(by: version.packet)?.title
         case .cache:
             let parts = key.group.name.split(separator: 0, maxSplits: 1, omittingEmptySubsequences: false)
             subject.name = parts.map { String(wire: Array($0)) }.joined(separator: "/")

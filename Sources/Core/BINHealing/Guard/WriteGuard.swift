@@ -1,3 +1,5 @@
+import BINReplica
+
 /// The three rules that each packet about a record must pass (Spec/extensions/healing.md).
 package enum GuardRule: CaseIterable, Sendable {
     /// No record is removed from its owner.

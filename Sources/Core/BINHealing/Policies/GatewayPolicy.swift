@@ -1,9 +1,11 @@
+import BINReplica
+
 /// The rules for the states of gateways. ``GatewayWatch`` finds the changes of operators.
 struct GatewayPolicy: RecordPolicy {
     var contradiction: Restraint { .operatorChange }
 
     func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Write]? {
-        evidence.packets.gateway(in: entry.version.packet).map {
+        Gateway.set(by: entry.version.packet).map {
             [Write(record: entry.version, removes: false, packets: evidence.packets.packets(setting: $0))]
         }
     }

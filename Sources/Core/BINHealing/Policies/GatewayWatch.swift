@@ -1,3 +1,5 @@
+import BINReplica
+
 /// Follows the gateways of the own server, and tells missed packets from changes without a packet (HE-21, HE-22).
 struct GatewayWatch: Sendable {
     private struct Seen {

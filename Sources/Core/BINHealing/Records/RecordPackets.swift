@@ -7,7 +7,7 @@ package import BINWire
 /// It reads the layouts of all releases that can be healed, because each packet shows its own (HE-44).
 package struct RecordPackets: Sendable {
     package let release: Release
-    private let messages: ReleaseMessages
+    let messages: ReleaseMessages
     let contacts: ContactLayout
     let dialogs: DialogLayout
     let sync: ClustererLayout
@@ -67,7 +67,7 @@ package struct RecordPackets: Sendable {
 
     func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind, layout: ContactLayout)? {
         guard let (kind, body, header) = message(in: packet),
-            let layout = Self.contactLayout(of: Int32(header.version))
+            let layout = ReplicationLayouts.contact(ofVersion: Int32(header.version))
         else { return nil }
         switch kind {
         case .contactInsert: return decode(ContactInsert.self, packet, body, layout).map { ($0.record, kind, layout) }
@@ -81,8 +81,6 @@ package struct RecordPackets: Sendable {
         default: return nil
         }
     }
-
-    static func contactLayout(of version: Int32?) -> ContactLayout? { version == 5 ? .k : version == 3 ? .j : nil }
 
     func dialog(in packet: [UInt8]) -> DialogState? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
@@ -119,7 +117,7 @@ package struct RecordPackets: Sendable {
             version.isOfMidRegistrar = Self.isOfMidRegistrar(record, in: packet)
             return version
         }
-        if let gateway = gateway(in: packet) {
+        if let gateway = Gateway.set(by: packet) {
             var version = RecordVersion(gateway.key, packet: packet)
             version.sequence = gateway.state.rawValue
             return version
@@ -228,12 +226,13 @@ package struct RecordPackets: Sendable {
 
     /// Returns the records in a packet of a sync; nil if it is damaged, or of a release that cannot be healed.
     package func versions(inSync packet: [UInt8]) -> [RecordVersion]? {
-        guard let (capability, dataVersion, chunks) = chunks(inSync: packet) else { return nil }
+        guard let content = SyncContent(packet, sentWith: messages) else { return nil }
+        let capability = content.capability
         var versions: [RecordVersion] = []
-        for chunk in chunks {
+        for chunk in content.chunks.lazy.map({ Array(packet[$0]) }) {
             let single: [UInt8]?
             if capability == CapabilityName.contacts {
-                guard let layout = Self.contactLayout(of: dataVersion),
+                guard let layout = ReplicationLayouts.contact(ofVersion: content.dataVersion),
                     let message = decode(ContactSyncChunk.self, chunk, chunk.indices, layout)
                 else { return nil }
                 single = self.packet(of: message, in: chunk, layout)
@@ -244,7 +243,7 @@ package struct RecordPackets: Sendable {
                 guard let packet = self.packet(ofCacheChunk: chunk) else { return nil }
                 single = packet
             } else {
-                guard let gateway = gateway(inChunk: chunk, of: capability) else { return nil }
+                guard let gateway = Gateway.listed(in: chunk, of: capability) else { return nil }
                 single = packets(setting: gateway).last
             }
             if let version = single.flatMap(version), !version.isRemoval { versions.append(version) }
@@ -252,26 +251,9 @@ package struct RecordPackets: Sendable {
         return versions
     }
 
-    /// Returns the chunks in a packet of a sync; nil if it is damaged, or of a release that cannot be healed.
-    package func chunks(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [[UInt8]])? {
-        chunkRanges(inSync: packet).map { ($0, $1, $2.map { Array(packet[$0]) }) }
-    }
-
     /// Returns the packet that inserts the contact of a chunk; nil for the chunk of an address of record.
     func packet(of chunk: ContactSyncChunk, in bytes: [UInt8], _ layout: ContactLayout) -> [UInt8]? {
         chunk.kind == 0 ? nil : encode(chunk.contact, layout, bytes)
-    }
-
-    func chunkRanges(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [Range<Int>])? {
-        guard let (kind, body, _) = message(in: packet), kind == .syncPacket,
-            let content = decode(SyncPacket.self, packet, body, sync),
-            case let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true),
-            chunks.failure == nil
-        else { return nil }
-        return (
-            String(wire: Array(packet[content.capability.range])), content.dataVersion,
-            chunks.contents.filter { !$0.isEmpty }
-        )
     }
 
     /// Returns a CAP_UPDATE that a node has made itself; nil for other packets.

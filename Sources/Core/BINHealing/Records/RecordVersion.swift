@@ -1,3 +1,5 @@
+import BINReplica
+
 /// One state of a contact, a dialog, a gateway or a key of the cache, as a server has sent it.
 package struct RecordVersion: Hashable, Sendable {
     package enum Kind: UInt8, CaseIterable, Sendable {

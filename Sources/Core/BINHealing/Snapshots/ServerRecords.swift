@@ -19,7 +19,7 @@ package struct ServerRecords: Sendable {
     /// The dialogs, gateways and keys of the cache.
     private(set) var others: [RecordVersion] = []
     private(set) var midRegistrar: MidRegistrar?
-    private var layout = ContactLayout.k
+    private var layout = ReplicationLayouts.contact(withFlagBits: false)
     /// The index of each of them.
     private var otherIDs: [RecordID: Int] = [:]
     private let sync: [[UInt8]]
@@ -30,10 +30,11 @@ package struct ServerRecords: Sendable {
     package init?(_ sync: [[UInt8]], _ packets: RecordPackets, _ ids: RecordIDs) {
         (self.sync, self.packets, self.ids) = (sync, packets, ids)
         for (number, packet) in sync.enumerated() {
-            guard let (capability, dataVersion, chunks) = packets.chunkRanges(inSync: packet) else { return nil }
+            guard let content = SyncContent(packet, sentWith: packets.messages) else { return nil }
+            let (capability, dataVersion, chunks) = (content.capability, content.dataVersion, content.chunks)
             if capability == CapabilityName.contacts {
                 guard !chunks.isEmpty else { continue }
-                guard let sent = RecordPackets.contactLayout(of: dataVersion), contacts.isEmpty || sent == layout
+                guard let sent = ReplicationLayouts.contact(ofVersion: dataVersion), contacts.isEmpty || sent == layout
                 else { return nil }
                 layout = sent
                 guard add(chunks, of: packet, number) else { return nil }

@@ -20,6 +20,17 @@ package struct ReplicationLayouts: Sendable {
         sync = ReplicationLayouts.layout(in: releases).flatMap { $0 == .a ? nil : $0 }
     }
 
+    /// Returns the layout of the contacts with a version; nil for the versions before 3.1.3, which several layouts share.
+    package static func contact(ofVersion version: Int32?) -> ContactLayout? {
+        version == 5 ? .k : version == 3 ? .j : nil
+    }
+
+    /// Returns the latest layout that can carry the branch flags of a contact, which are bits up to 3.5, and names later.
+    package static func contact(withFlagBits hasBits: Bool) -> ContactLayout { hasBits ? .j : .k }
+
+    /// Returns a release that sends the contacts of ``contact(withFlagBits:)``.
+    package static func release(withFlagBits hasBits: Bool) -> Release { hasBits ? Release(3, 5, 0) : Release(4, 0, 1) }
+
     private static func layout<Layout: WireLayout>(in releases: ReleaseSet) -> Layout? {
         Layout.allCases.first { $0.releases.overlaps(releases) }
     }

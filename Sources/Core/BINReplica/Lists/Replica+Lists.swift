@@ -62,7 +62,10 @@ extension Replica {
             record.match.mode = 1
             do throws(ReplicaChange.Reason) {
                 try unsafe contacts.apply(
-                    record, isUpdate: false, ContactMessage(texts.span.bytes, .k, sender: node, now: time.seconds),
+                    record, isUpdate: false,
+                    ContactMessage(
+                        texts.span.bytes, ReplicationLayouts.contact(withFlagBits: false), sender: node,
+                        now: time.seconds),
                     &changes)
             } catch {
                 changes.ignore(.packet, error)

@@ -178,13 +178,13 @@ extension ContactMessage {
     /// Clears fields that `layout` does not have, because a reused record may contain values of an earlier packet.
     @inline(__always)
     static func clearAbsent(_ record: inout ContactRecord, isUpdate: Bool, _ layout: ContactLayout) {
-        guard layout != .k else {
+        guard !layout.hasFlagNames else {
             record.branchFlags = 0
             return
         }
         if isUpdate ? !layout.hasContactIDInUpdate : !layout.hasContactIDInInsert { record.contactID = 0 }
         if isUpdate ? !layout.hasKeyValuesInUpdate : !layout.hasKeyValuesInInsert { record.keyValues = Text() }
-        if !layout.hasFlagNames { record.branchFlagNames = Text() }
+        record.branchFlagNames = Text()
         if !layout.hasMatch { record.match = ContactMatch() }
     }
 }

@@ -1,4 +1,3 @@
-import BINHealing
 import BINMember
 import BINMessages
 import BINReplica
@@ -131,11 +130,11 @@ final class MemberFeed: LinkObserver {
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
         case .message(let message):
-            guard let (node, capability) = RepairNotices.subject(tag: message.tag, message: message.message) else {
+            guard let notice = RepairNotice(tag: message.tag, message: message.message) else {
                 return observers.note(.message(message))
             }
-            noteChange(of: capability, on: node) {
-                "node \(node) got repaired or restored \($0)s that this copy may lack"
+            noteChange(of: notice.capability, on: notice.server) {
+                "node \(notice.server) got repaired or restored \($0)s that this copy may lack"
             }
         case .sync(let name, let step): state.act { $0.reads["\(name)"] }?.steps.yield(step)
         case .capabilityChanged(let node, let name, isSynced: true):

@@ -1,5 +1,4 @@
 import BINCapture
-import BINHealing
 import BINManagement
 package import BINMember
 package import BINMessages
@@ -111,11 +110,11 @@ package final class MemberSource: ClusterSource {
     ///
     /// Returns when each guest, or the next node on the way to it, has read the notices. Logs the other guests.
     package func notifyGuests(of kinds: [Kind], writtenTo servers: [Int32]) async {
-        let notices = kinds.flatMap { kind in servers.map { RepairNotices.message(about: kind.capability, on: $0) } }
+        let notices = kinds.flatMap { kind in servers.map { RepairNotice(about: kind.capability, on: $0).message } }
         for guest in roster.peers where guest.isGuest && guest.isAlive {
             do {
                 for notice in notices {
-                    try await node.sendMessage(notice, tag: RepairNotices.tag, isRequest: false, to: guest.id)
+                    try await node.sendMessage(notice, tag: RepairNotice.tag, isRequest: false, to: guest.id)
                 }
                 try await node.settle(guest.id)
             } catch {

@@ -1,4 +1,3 @@
-import BINHealing
 import BINMember
 import BINMessages
 import BINReplica
@@ -8,10 +7,8 @@ import ClusterProtocol
 import ServerFacts
 
 extension ClusterSignal {
-    /// The readers of 4.0 and of earlier releases. Their syncs have different types.
-    private static let readers = [Release(4, 0, 1), Release(3, 4, 0)].compactMap {
-        RecordPackets($0, routing: Routing(cluster: 0, source: 0, destination: 0))
-    }
+    /// The messages of 4.0 and of earlier releases. Their syncs have different types.
+    private static let senders = [Release(4, 0, 1), Release(3, 4, 0)].map(ReleaseMessages.init)
 
     init(_ message: ScriptMessage) {
         let (text, tag) = (String(binBytes: message.message), String(binBytes: message.tag))
@@ -26,7 +23,7 @@ extension ClusterSignal {
             let opened = try? OpenedPacket(bytes, header)
         else { return nil }
         if capability != SharedData.cache {
-            guard let gateway = Self.readers.first?.gateway(in: packet) else { return nil }
+            guard let gateway = BINReplica.Gateway.set(by: packet) else { return nil }
             self.init(gateway)
         } else if header.type == 1, let insert = try? CacheInsert(decoding: bytes, range: opened.body, in: .b) {
             self.init(insert.collection, insert.key, insert.value, lasting: insert.expires, in: packet)
@@ -42,13 +39,11 @@ extension ClusterSignal {
     static func all(inSync packets: [[UInt8]]) -> [ClusterSignal]? {
         var signals: [ClusterSignal] = []
         for packet in packets {
-            guard let (capability, _, chunks) = readers.lazy.compactMap({ $0.chunks(inSync: packet) }).first else {
-                return nil
-            }
-            for chunk in chunks {
-                if let gateway = readers.first?.gateway(inChunk: chunk, of: capability) {
+            guard let content = senders.lazy.compactMap({ SyncContent(packet, sentWith: $0) }).first else { return nil }
+            for chunk in content.chunks.lazy.map({ Array(packet[$0]) }) {
+                if let gateway = BINReplica.Gateway.listed(in: chunk, of: content.capability) {
                     signals.append(ClusterSignal(gateway))
-                } else if capability == SharedData.cache,
+                } else if content.capability == SharedData.cache,
                     let entry = try? CacheSyncChunk(decoding: chunk.span.bytes, range: chunk.indices, in: .b)
                 {
                     signals.append(Self(entry.collection, entry.key, entry.value, lasting: entry.expires, in: chunk))
@@ -60,7 +55,7 @@ extension ClusterSignal {
         return signals
     }
 
-    private init(_ gateway: BINHealing.Gateway) {
+    private init(_ gateway: BINReplica.Gateway) {
         let module =
             switch gateway.module {
             case .dispatcher: "dispatcher"

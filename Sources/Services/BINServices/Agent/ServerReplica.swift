@@ -133,7 +133,8 @@ final class ServerReplica: SourceObserver, LiveRecords {
     func apply(written packet: [UInt8], by origin: Int32, at address: IPAddress, isNews: Bool) {
         guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { return }
         // A translated packet says nothing about the release of its origin.
-        let release = header.version == ContactLayout.j.version ? Release(3, 5, 0) : .newest
+        let layout = ReplicationLayouts.contact(ofVersion: Int32(header.version))
+        let release = ReplicationLayouts.release(withFlagBits: layout?.hasFlagNames == false)
         follower.act { $0.receive(packet.span.bytes, header, of: .contact, from: origin, in: release) }
         state.act { $0.version &+= 1 }
         if isNews { past.record(packet.span.bytes, header, from: address) }

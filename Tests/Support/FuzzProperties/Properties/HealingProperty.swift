@@ -1,5 +1,6 @@
 import BINHealing
 import BINMessages
+import BINReplica
 import BINWire
 
 extension FuzzProperty {
@@ -38,7 +39,7 @@ extension FuzzProperty {
                 notices.note(
                     [Repair(.store, .init(.contact), Repair.Reason.allCases[Int(amount) % 7], origin: nil)], at: now)
                 try require(notices.take(for: [8], at: now).isEmpty, "a reader is told of each single repair")
-                let subject = RepairNotices.subject(tag: Array("ext-repaired".utf8), message: bytes)
+                let subject = RepairNotice(tag: Array("ext-repaired".utf8), message: bytes)
                 try require(subject?.capability.isEmpty != true, "a notice names no capability")
             case 2:
                 var request = healers[own].request(to: Int32(other + 1))

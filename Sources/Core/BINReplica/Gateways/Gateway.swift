@@ -1,4 +1,3 @@
-import BINMessages
 import BINWire
 
 /// A gateway or carrier of `drouting`, or a destination of `dispatcher` or `load_balancer`.
@@ -6,7 +5,7 @@ package struct Gateway: Hashable, Sendable {
     package enum Module: UInt8, CaseIterable, Sendable {
         case dispatcher, gateway, carrier, balancer
 
-        var capability: String {
+        package var capability: String {
             switch self {
             case .dispatcher: "dispatcher-status-repl"
             case .gateway, .carrier: "drouting-status-repl"
@@ -28,7 +27,7 @@ package struct Gateway: Hashable, Sendable {
         /// Reads the flags of `dispatcher` (DS-6).
         init(dispatcherFlags flags: Int32) { self = flags & 1 != 0 ? .off : flags & 2 != 0 ? .failed : .working }
 
-        var flags: Int32 { self == .working ? 0 : self == .failed ? 4 : 12 }
+        package var flags: Int32 { self == .working ? 0 : self == .failed ? 4 : 12 }
     }
 
     package let module: Module
@@ -39,16 +38,15 @@ package struct Gateway: Hashable, Sendable {
     package let name: [UInt8]
     package let state: State
 
+    package init(module: Module, partition: [UInt8] = [], number: Int32 = 0, name: [UInt8], state: State) {
+        (self.module, self.partition, self.number, self.name, self.state) = (module, partition, number, name, state)
+    }
+
     /// The capabilities that replicate states of gateways.
     package static let capabilities = [Module.dispatcher, .gateway, .balancer].map(\.capability)
 
-    var key: RecordVersion.Key {
-        let name = [module.rawValue] + [UInt8](littleEndian: number) + partition + [0] + name
-        return .init(group: .init(kind: .gateway, name: name), name: [], instance: [])
-    }
-
     /// The name for people, such as `dispatcher default/1 sip:10.0.0.5`.
-    var title: String {
+    package var title: String {
         let (partition, name) = (String(wire: partition), String(wire: name))
         return switch module {
         case .dispatcher: "dispatcher \(partition)/\(number) \(name)"
