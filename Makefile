@@ -16,13 +16,13 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
     Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
-TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests|CommandLineTests
+TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|BINMirrorTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINAgentTests|BINWebTests|LiveExampleTests|BINConformanceTests|BINManagementTests|CommandLineTests
 # This suite takes nearly all files that a process may open, so it runs alone.
 ALONE := ManyConnectionsTests
 # How many of them run at once. All together would keep a small machine so busy that leases and links end.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
-CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
+CLUSTER_TESTS := ClusterProtocolTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
 SECONDS := 10
 

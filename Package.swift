@@ -108,13 +108,13 @@ let access = [
 
 let library = [
     module("Library/BINMember", ["ClusterProtocol", "BINReplica", "BINTransport"]),
-    module("Library/BINSources", ["BINMember", "BINManagement", "AgentProtocol"]),
+    module("Library/BINSources", ["BINMember", "BINManagement"]),
     module("Library/OpenSIPSBIN", ["BINSources"]),
     module("Library/BINToolkit", ["OpenSIPSBIN"]),
     module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
     module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"]),
-    module("Library/BINQuestions", ["BINSources", "BINAnalysis"]),
+    module("Library/BINQuestions", ["BINSources", "BINAnalysis", "AgentProtocol"]),
     .target(
         name: "Bindings", dependencies: ["OpenSIPSBIN"], path: "Bindings/Sources",
         swiftSettings: commonSettings),
@@ -122,20 +122,17 @@ let library = [
 
 let services = [
     module("Services/BINMirror", ["OpenSIPSBIN", "BINStore"]),
-    module("Services/BINReports", ["BINNode"]),
-    module(
-        "Services/BINWeb",
-        ["BINQuestions", "BINReports", "BINEtcd", "BINStore"], embeds: ["GossipPage.html"]),
+    module("Services/BINWeb", ["BINQuestions", "BINNode", "BINEtcd", "BINStore"], embeds: ["GossipPage.html"]),
     module("Services/BINHTTP", ["BINWeb"]),
     module(
         "Services/BINServices",
-        ["BINWeb", "BINMirror", "BINProvisioning", "AgentOperations", .signals, .subprocess, .system],
-        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }
-            + ["Agent/API/agent-schemas.json"]),
+        ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
+        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
+    module("Services/BINAgent", ["BINServices", "AgentOperations"], embeds: ["API/agent-schemas.json"]),
 ]
 
 let tools = [
-    executable("Sources/Tools/opensips-bin", ["BINServices", "BINConformance", "CMalloc", .arguments]),
+    executable("Sources/Tools/opensips-bin", ["BINAgent", "BINConformance", "CMalloc", .arguments]),
     executable(
         "Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", "BINProvisioning", .arguments, .signals]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
@@ -162,7 +159,7 @@ let support =
 let checks = [
     tests("Core/BINWireTests", ["BINWire"]),
     tests("Core/BINMessagesTests", ["BINMessages"]),
-    tests("Core/BINClusterTests", ["BINCluster", "BINCapture"]),
+    tests("Core/ClusterProtocolTests", ["BINCluster", "BINCapture"]),
     tests("Core/BINReplicaTests", ["BINReplica"]),
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
@@ -172,25 +169,28 @@ let checks = [
     tests("Core/CorpusTests", ["FuzzProperties"]),
     tests("Core/FuzzReplayTests", ["FuzzProperties"]),
     tests("Access/BINCaptureTests", ["BINCapture"]),
+    tests("Access/BINFormatsTests", ["BINFormats", "BINStore"]),
+    tests("Access/BINManagementTests", ["BINManagement", "BINWeb", "StandIns"]),
     tests("Access/BINTransportTests", ["BINTransport", "BINWeb", "ConsumerVictim", .nio("NIOEmbedded")]),
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/AgentProtocolTests", ["AgentProtocol"]),
     tests("Access/AgentOperationsTests", ["AgentOperations"]),
-    tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
+    tests("Access/BINStoreTests", ["BINStore", "StoreVictim", "BINAnalysis", "OpenSIPSBIN"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
     tests("Library/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
     tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
-    tests("Library/BINNodeTests", ["BINNode"]),
+    tests("Library/BINNodeTests", ["BINNode", "StandIns"]),
     tests("Library/BINEtcdTests", ["BINEtcd"]),
     tests("Library/BINAnalysisTests", ["BINAnalysis"]),
-    tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb"]),
-    tests("Services/BINServicesTests", ["BINServices", "opensips-bin"]),
+    tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb", "StandIns"]),
+    tests("Services/BINServicesTests", ["BINServices", "StandIns"]),
+    tests("Services/BINAgentTests", ["BINAgent"]),
     tests("Services/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
-    tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
-    tests("Services/CopyTests", ["BINServices"]),
+    tests("Services/BINWebTests", ["BINServices"]),
+    tests("Services/BINMirrorTests", ["BINMirror", "StandIns"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
     tests("Services/TutorialTests", ["BINWeb", "BINMirror", "BINToolkit"]),
-    tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev"]),
+    tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev", "StandIns"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
     .target(
         name: "TestSupport", dependencies: ["BINMessages", "Scheduling"], path: "Tests/Support/TestSupport",
@@ -199,8 +199,11 @@ let checks = [
         name: "SimulatedHosts", dependencies: ["BINManagement"], path: "Tests/Support/SimulatedHosts",
         swiftSettings: commonSettings),
     .target(
-        name: "SimulatedAgents", dependencies: ["BINServices", "BINSimulation", "SimulatedHosts"],
+        name: "SimulatedAgents", dependencies: ["BINAgent", "BINSimulation", "SimulatedHosts"],
         path: "Tests/Support/SimulatedAgents", swiftSettings: commonSettings),
+    .target(
+        name: "StandIns", dependencies: ["BINNode", "OpenSIPSBIN"], path: "Tests/Support/StandIns",
+        swiftSettings: commonSettings),
     executable("Examples/DemoCluster", as: "demo-cluster", ["SimulatedAgents", .signals]),
     .target(
         name: "FuzzProperties",

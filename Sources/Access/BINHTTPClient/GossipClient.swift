@@ -31,7 +31,8 @@ package struct GossipClient: Sendable {
     /// - Returns: the answer, which is `ok` unless it has a warning.
     @discardableResult
     package func set(_ key: String, to value: String?, lifetime: Int32? = nil) async throws -> String {
-        try await change("/state/\(RequestTarget.encode(key))" + (lifetime.map { "?lifetime=\($0)" } ?? ""), to: value)
+        try await change(
+            GossipRoute.values + RequestTarget.encode(key) + (lifetime.map { "?lifetime=\($0)" } ?? ""), to: value)
     }
 
     /// Sends a PUT request with `value`, or a DELETE request if `value` is nil.
@@ -46,7 +47,7 @@ package struct GossipClient: Sendable {
     package func followEvents(_ receive: (JSONValue) -> Bool) async throws {
         var isDone = false
         do {
-            try await call.follow(.GET, "/events") { _, line in
+            try await call.follow(.GET, GossipRoute.events) { _, line in
                 guard line.hasPrefix("data: "), let event = try? JSONParser.parse(Array(line.utf8.dropFirst(6)))
                 else { return true }
                 isDone = !receive(event)

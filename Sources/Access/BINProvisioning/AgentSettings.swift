@@ -20,7 +20,7 @@ package struct AgentSettings: Hashable, Sendable {
     package var sip: HostAndPort?
 
     /// The node as which the agent joins its server; nil for the one that the server lists.
-    package var row: LoopbackRow.Choice?
+    package var row: LoopbackNode.Choice?
 
     package static let defaultHTTP = HostAndPort("127.0.0.1", 5580)
     package static let defaultPort = 5581
@@ -38,7 +38,7 @@ package struct AgentSettings: Hashable, Sendable {
             case .row where ["none", "off", "no", "false"].contains(value.word?.lowercased()): row = .some(.none)
             case .row where value.isNull: row = nil
             case .row:
-                guard let stated = LoopbackRow(try value.text()) else {
+                guard let stated = LoopbackNode(try value.text()) else {
                     throw value.error("row needs an id and a loopback address, such as 9=bin:127.0.0.1:5566, or none")
                 }
                 row = .stated(stated)
@@ -73,5 +73,5 @@ extension HostAndPort {
 
 extension Provisioning {
     /// The row that the agent uses.
-    package var rowChoice: LoopbackRow.Choice { agent.row ?? .listed(except: node) }
+    package var rowChoice: LoopbackNode.Choice { agent.row ?? .listed(except: node) }
 }

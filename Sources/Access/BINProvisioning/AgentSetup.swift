@@ -23,7 +23,7 @@ package struct AgentSetup: Sendable {
     package var tag: Tag?
     package var witness: (id: Int32, host: String)?
     /// The row as which the agent introduces itself to a server without a table of nodes.
-    package var row: LoopbackRow?
+    package var row: LoopbackNode?
     package var management: String?
     /// The files that the configuration must name, because no service passes them on.
     package var keyFile: String?

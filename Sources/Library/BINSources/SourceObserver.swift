@@ -110,30 +110,32 @@ package enum SourceEvent: Sendable {
 }
 
 /// The observers of one source.
-struct SourceObservers: Sendable {
-    private(set) var interests: Interests = []
+package struct SourceObservers: Sendable {
+    package private(set) var interests: Interests = []
     private var all: [any SourceObserver] = []
     private var ofTraffic: [any SourceObserver] = []
     private var ofChanges: [any SourceObserver] = []
 
-    mutating func add(_ observer: any SourceObserver) {
+    package init() {}
+
+    package mutating func add(_ observer: any SourceObserver) {
         interests.formUnion(observer.interests)
         all.append(observer)
         if observer.interests.contains(.traffic) { ofTraffic.append(observer) }
         if observer.interests.contains(.changes) { ofChanges.append(observer) }
     }
 
-    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+    package func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         for observer in ofTraffic { observer.receive(bytes, header, from: origin) }
     }
 
-    func change(
+    package func change(
         _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
     ) {
         for observer in ofChanges { observer.change(bytes, header, of: kind, by: node, at: address) }
     }
 
-    func note(_ event: SourceEvent) { for observer in all { observer.note(event) } }
+    package func note(_ event: SourceEvent) { for observer in all { observer.note(event) } }
 }
 
 /// An observer that passes the traffic to a packet sink.

@@ -76,7 +76,7 @@ extension Cluster {
             async let _: Void = publisher.repeatCounts()
             async let _: Void = publisher.renewContacts()
             async let _: Void = publisher.outlastRemovals()
-            async let _: Void = board.run(members: { [publisher.source] })
+            async let _: Void = board.run(members: { [publisher.source] }, snapshot: publisher.source.snapshot)
             return try await cluster.releasingContacts(after: body)
         }
     }

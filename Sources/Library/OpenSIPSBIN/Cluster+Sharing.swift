@@ -18,7 +18,7 @@ extension Cluster {
 
     /// Returns a value of the state that the agents share with each other, and with routing scripts; nil if it has none.
     public func sharedValue(of key: String) async throws(ClusterError) -> String? {
-        var request = AgentRequest(.GET, "/state/" + RequestTarget.encode(key))
+        var request = AgentRequest(.GET, GossipRoute.values + RequestTarget.encode(key))
         request.accepted += [.notFound, .gone]
         let answer = try await agents.ask(request)
         return answer.status == .ok ? String(binBytes: answer.body) : nil
@@ -29,7 +29,7 @@ extension Cluster {
     public func share(_ value: String?, as key: String, lifetime: Duration? = nil) async throws(ClusterError) {
         let seconds = lifetime.map { "\(max($0.components.seconds, $0 > .zero ? 1 : 0))" }
         var request = AgentRequest(
-            value == nil ? .DELETE : .PUT, "/state/" + RequestTarget.encode(key), ["lifetime": seconds])
+            value == nil ? .DELETE : .PUT, GossipRoute.values + RequestTarget.encode(key), ["lifetime": seconds])
         request.body = value?.binBytes
         _ = try await agents.ask(request)
     }

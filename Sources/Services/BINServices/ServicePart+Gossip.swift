@@ -2,7 +2,6 @@ package import BINEtcd
 import BINFormats
 package import BINGossip
 package import BINNode
-import BINReports
 package import BINWeb
 import BINWire
 

@@ -1,7 +1,6 @@
 package import BINMember
 import BINMessages
 import BINReplica
-import BINReports
 package import BINSources
 package import BINWeb
 package import ClusterProtocol

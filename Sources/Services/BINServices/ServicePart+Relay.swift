@@ -1,6 +1,5 @@
 package import BINNode
 import BINRelay
-import BINReports
 package import BINWeb
 import Scheduling
 

@@ -2,7 +2,6 @@ import BINFormats
 public import BINGossip
 import BINMessages
 public import BINNode
-import BINReports
 import BINWire
 import ClusterProtocol
 import NIOCore
@@ -43,7 +42,8 @@ public struct GossipSite: Sendable {
 
     /// Returns whether agents and failover leave a path to this site.
     package static func serves(_ path: String) -> Bool {
-        ["/members", "/owners", "/state", "/events"].contains(path) || path.hasPrefix("/state/")
+        [GossipRoute.members, GossipRoute.owners, GossipRoute.state, GossipRoute.events].contains(path)
+            || path.hasPrefix(GossipRoute.values)
     }
 
     /// Answers a request. Unknown paths get status 404.
@@ -54,8 +54,8 @@ public struct GossipSite: Sendable {
         }
         let selection = MemberSelection(
             node: wanted.flatMap { Int32($0) }, site: request.value("site"), group: request.value("group"))
-        if request.path.hasPrefix("/state/") {
-            let key = Array(request.path.utf8.dropFirst("/state/".utf8.count))
+        if request.path.hasPrefix(GossipRoute.values) {
+            let key = Array(request.path.utf8.dropFirst(GossipRoute.values.utf8.count))
             return request.method == .GET ? await value(of: key, selection) : await change(key, request)
         }
         guard request.method == .GET else { return .onlyGET }
@@ -63,10 +63,10 @@ public struct GossipSite: Sendable {
         case "/":
             return HTTPResponse(
                 status: .ok, type: "text/html; charset=utf-8", body: .bytes(PackageResources.GossipPage_html))
-        case "/members": return await members(selection)
-        case "/owners": return .json(await owners())
-        case "/state": return await state(request.value("key").map { Array($0.utf8) }, selection)
-        case "/events": return events(withPackets: request.value("packets") == "1")
+        case GossipRoute.members: return await members(selection)
+        case GossipRoute.owners: return .json(await owners())
+        case GossipRoute.state: return await state(request.value("key").map { Array($0.utf8) }, selection)
+        case GossipRoute.events: return events(withPackets: request.value("packets") == "1")
         case "/metrics":
             guard let metrics else { return .text(.notFound, "this node has no metrics") }
             return .metrics(metrics)

@@ -1,6 +1,5 @@
 import BINFormats
 public import BINNode
-import BINReports
 import NIOHTTP1
 
 /// The HTTP API of a relay: that of ``ClusterSite``, and `GET /relay` with the current ``BINRelay/RelayStatus``.

@@ -3,7 +3,7 @@ import Testing
 @testable import AgentProtocol
 
 @Suite struct ChangeLogTests {
-    private var merge = ChangeMerge()
+    private var merge = PacketSequencer()
     private var logs: [Int32: ChangeLog] = [1: ChangeLog(run: 1), 2: ChangeLog(run: 2)]
 
     /// The agent of node 2 has run for an hour longer.

@@ -23,7 +23,7 @@ import Testing
         #expect(
             settings.tags.map(\.name) == ["own"] && settings.failover.cluster == 7
                 && settings.failover.sip == .some(nil))
-        #expect(settings.agent.row == LoopbackRow("9=bin:127.0.0.1:5566").map { .stated($0) })
+        #expect(settings.agent.row == LoopbackNode("9=bin:127.0.0.1:5566").map { .stated($0) })
         let plan = try #require(settings.failover.plan(for: 1, at: url, in: 7))
         let gossip = plan.gossip(of: try plan.node(1))
         #expect(

@@ -7,9 +7,9 @@ import Testing
     @Test(arguments: [false, true]) func `the steps that add a row fit the database and the release`(isText: Bool)
         throws
     {
-        let row = try #require(LoopbackRow("9=bin:127.0.0.1:5566"))
+        let row = try #require(LoopbackNode("9=bin:127.0.0.1:5566"))
         let lines = [Release(3, 6, 8), Release(4, 0, 1)].map {
-            LoopbackRow.addition(of: [(1, row)], release: $0, hasTextTables: isText)
+            LoopbackNode.addition(of: [(1, row)], release: $0, hasTextTables: isText)
         }
         #expect(lines[0].contains(#":1:9:bin\:127.0.0.1\:5566:1:3:50:::"#) == isText)
         #expect(lines[1].contains("opensips-cli -x mi db_text:reload FOLDER clusterer") == isText)
@@ -33,7 +33,7 @@ import Testing
     func `a server of a cluster on one machine is not taken for the row`(urls: [String], isRow: Bool) {
         let listing = ClusterListing(peers: Dictionary(uniqueKeysWithValues: zip(9..., urls.map { peer($0) })))
         #expect(listing.loopbackRow?.description == (isRow ? "9=\(urls[0])" : nil))
-        #expect(LoopbackRow.Choice.listed(except: 9).row(in: listing) == nil)
+        #expect(LoopbackNode.Choice.listed(except: 9).row(in: listing) == nil)
     }
 
     @Test func `a link counts only while it keeps its state and its connections`() {

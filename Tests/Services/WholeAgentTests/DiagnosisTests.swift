@@ -11,7 +11,7 @@ import Testing
 /// Each fault gives all agents one finding, which ends with the fault.
 @Suite(.timeLimit(.minutes(10))) struct DiagnosisTests {
     @Test func `a cut is one finding on each side`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "cut 3", "register ann at 1", "register bob at 3", "wait 80"], at: site)
             try await site.expectFindings(["node-down"], at: [1, 2], within: .zero)
             try await site.expectFindings(["missing-link"], at: [3], within: .zero)
@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test func `a wrong key and a stopped agent are findings`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "stop agent 3", "wait 50"], at: site)
             try await site.expectFindings(["silent-agent"], at: [1, 2], within: .zero)
             try await site.startAgent(3, key: "08")
@@ -36,7 +36,7 @@ import Testing
         options.nodes = 1...2
         options.tagOwner = 1
         options.hasFloatingAddress = true
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             let servers = await site.servers.mapValues(\.model)
             func moveAddress(to holder: Int32) {
                 for id in servers.keys {

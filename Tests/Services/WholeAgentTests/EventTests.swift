@@ -22,7 +22,7 @@ import Testing
     }()
 
     @Test func `an unplugged owner is one takeover and one node that is down`() async throws {
-        try await AgentSite.run(failover) { site in
+        try await AgentCluster.run(failover) { site in
             try await Player.play(
                 ["agents", "wait 100", "cut 1", "register ann at 2", "wait 60", "mend", "agree", "wait 20"], at: site)
             for id in site.options.nodes {
@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func `a move and the restarts during drains are stored, but raise no alarm`() async throws {
-        try await AgentSite.run(failover) { site in
+        try await AgentCluster.run(failover) { site in
             try await Player.play(["agents"], at: site)
             for _ in 1...3 {
                 #expect(try await site.agents[1]?.call.ask(.PUT, "/v1/planned/drain/1?reason=work").status == .ok)
@@ -51,7 +51,7 @@ import Testing
     }
 
     @Test func `restarts without a drain are events, and three are a loop`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)
             for _ in 1...3 { try await Player.play(["kill server 2", "start server 2", "wait 40"], at: site) }
             let alarms = try await site.alarms(at: 1)
@@ -60,7 +60,7 @@ import Testing
     }
 
     @Test func `a power failure of all hosts leaves an entry for each`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)
             let files = await site.agents.values.map { $0.folder.appendingPathComponent("presence.json") }
             // Neither does an agent write its last state, nor does the host keep its boot.
@@ -76,7 +76,7 @@ import Testing
     }
 
     @Test func `a tag without an owner is stored also beside its cause`() async throws {
-        try await AgentSite.run(failover) { site in
+        try await AgentCluster.run(failover) { site in
             try await Player.play(
                 ["agents", "kill agent 2", "kill agent 3", "kill server 2", "kill server 3", "wait 60"], at: site)
             #expect(try await site.alarms(at: 1).count { $0 == "tag-active-nowhere tag vip" } == 1)
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test func `a difference outlasts a partition, and blames neither of two servers`() async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2, settings: "heal: off")) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, settings: "heal: off")) { site in
             try await Player.play(["agents", "register ann at 1", "agree"], at: site)
             await site.servers[1]?.model.perform { records in
                 for contact in records.contacts { _ = records.remove(contact) }
@@ -101,7 +101,7 @@ import Testing
     @Test func `a pause without an end is a finding after an hour`() async throws {
         var options = failover
         options.settings = options.settings.replacing("heal: on", with: "heal: off")
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             try await Player.play(["agents"], at: site)
             let files = await site.agents.values.map { $0.folder.appendingPathComponent("planned.json") }
             try await Player.play(site.options.nodes.map { "stop agent \($0)" }, at: site)
@@ -124,7 +124,7 @@ import Testing
     }
 }
 
-extension AgentSite {
+extension AgentCluster {
     fileprivate func history(at id: Int32) async throws -> [JSONValue] {
         try #require(await agents[id]?.get("/v1/history")?.first?["entries"]?.array)
     }

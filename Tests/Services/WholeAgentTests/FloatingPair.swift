@@ -10,7 +10,7 @@ import Testing
 
 /// The pair of the manual: two servers whose agents move a floating address, and a witness.
 struct FloatingPair: Sendable {
-    let site: AgentSite
+    let site: AgentCluster
 
     static let address = SimulatedServer.floatingAddress
 
@@ -22,7 +22,7 @@ struct FloatingPair: Sendable {
             tags: [{name: vip, preference: [1, 2], address: \(address)/24, interface: eth1}]
             failover: {witnesses: [{id: 3, ip: \(SimulatedSite.address(of: 3))}]}
             """
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             let pair = FloatingPair(site: site)
             for id: Int32 in 1...3 { try await site.startAgent(id) }
             try await pair.expectHealth()

@@ -7,7 +7,7 @@ import Testing
 
 /// Server 1 has the only sharing tag, and the last server is cut off for a time.
 @Suite(.timeLimit(.minutes(10))) struct LeftoverTests {
-    private static func notices(_ site: AgentSite, at id: Int32) async throws -> [String] {
+    private static func notices(_ site: AgentCluster, at id: Int32) async throws -> [String] {
         let findings = try await site.agents[id]?.get("/v1/findings")?.first?["findings"]?.array ?? []
         return findings.filter { $0["rule"] == "passing-difference" }.compactMap { $0["summary"]?.string }
     }
@@ -21,7 +21,7 @@ import Testing
 
     /// Phones talk to the owner of the tag, so only a script can have made these changes.
     @Test func `records that have ended on a backup may be live, and stay a fault`() async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2, tagOwner: 1)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, tagOwner: 1)) { site in
             try await Player.play(Self.cut(2) + Self.ends(at: 2) + ["mend", "wait 120"], at: site)
             #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
             try await site.expectFindings(["different-data", "different-data"], at: [1, 2], within: .zero)
@@ -34,7 +34,7 @@ import Testing
     func `records that the serving server keeps are notices with an end on all hosts`(last: Int32) async throws {
         var options = SiteOptions(nodes: 1...last)
         options.tagOwner = 1
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             try await Player.play(
                 Self.cut(last) + ["tag at \(last)", "wait 5"] + Self.ends(at: last)
                     + ["untag at \(last)", "mend", "wait 120"], at: site)
@@ -64,7 +64,7 @@ import Testing
     @Test func `a call whose end looks like a timeout may be live, and stays a fault`() async throws {
         var options = SiteOptions(nodes: 1...2)
         options.tagOwner = 1
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             try await Player.play(
                 [
                     "agents", "call c1 at 1", "wait 10", "cut 2", "reset 1 2", "wait 5", "end c1 at 2", "wait 5",

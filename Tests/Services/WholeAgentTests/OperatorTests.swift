@@ -15,7 +15,7 @@ import Testing
     private let pair = SiteOptions(nodes: 1...2)
 
     @Test func `a drained host stops without an alarm, until its drain ends`() async throws {
-        try await AgentSite.run(pair) { site in
+        try await AgentCluster.run(pair) { site in
             try await Player.play(["agents"], at: site)
             #expect(try await site.ask(1, .PUT, "/v1/planned/drain/2?reason=kernel&seconds=200") == .ok)
             try await Player.play(
@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test func `a drain does not end while a restarted server lacks its data`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "register ann at 1", "wait 60"], at: site)
             #expect(try await site.ask(2, .PUT, "/v1/planned/drain/2?reason=upgrade") == .ok)
             try await Player.play(["cut 2", "kill server 2", "start server 2"], at: site)
@@ -49,7 +49,7 @@ import Testing
             tags: [{name: vip, preference: [1, 2]}]
             failover: {sip: none, witnesses: [{id: 3, ip: \(SimulatedSite.address(of: 3))}]}
             """
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             for id: Int32 in 1...3 { try await site.startAgent(id) }
             try await Task.wait(for: .seconds(60))
             try await site.expectFindings([], at: [1, 2], within: .zero)
@@ -61,7 +61,7 @@ import Testing
     }
 
     @Test func `a drain does not hide the failure of another host`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)
             #expect(try await site.ask(1, .PUT, "/v1/planned/drain/2") == .ok)
             try await Player.play(["kill server 2", "kill server 3", "wait 30"], at: site)
@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test func `a silenced finding stays visible on all hosts, and the history outlasts a restart`() async throws {
-        try await AgentSite.run(pair) { site in
+        try await AgentCluster.run(pair) { site in
             try await Player.play(["agents", "register ann at 1", "kill server 2", "wait 30"], at: site)
             #expect(try await site.ask(1, .PUT, "/v1/planned/silence/node-dwn?seconds=600") == .notFound)
             #expect(try await site.ask(1, .PUT, "/v1/planned/silence/node-down?seconds=600") == .ok)
@@ -88,7 +88,7 @@ import Testing
     }
 
     @Test func `a reload switches the healing, and a wrong file changes nothing`() async throws {
-        try await AgentSite.run(pair) { site in
+        try await AgentCluster.run(pair) { site in
             try await Player.play(["agents"], at: site)
             func reload(_ text: String) async {
                 for agent in await site.agents.values { await agent.reload(with: text) }
@@ -113,7 +113,7 @@ import Testing
 
     @Test(arguments: ["history.jsonl", "planned.json", "agent-1-2"])
     func `a damaged file is a finding, and healing goes on`(name: String) async throws {
-        try await AgentSite.run(pair) { site in
+        try await AgentCluster.run(pair) { site in
             try await Player.play(["agents"], at: site)
             let file = try #require(await site.agents[2]).folder.appendingPathComponent(name)
             try await Player.play(["stop agent 2"], at: site)
@@ -128,7 +128,7 @@ import Testing
     }
 }
 
-extension AgentSite {
+extension AgentCluster {
     fileprivate func ask(_ id: Int32, _ method: HTTPMethod, _ target: String) async throws -> HTTPResponseStatus? {
         try await agents[id]?.call.ask(method, target).status
     }

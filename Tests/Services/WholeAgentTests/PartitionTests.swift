@@ -39,7 +39,7 @@ import Testing
 
     @Test(arguments: [("on", true), ("on", false), ("report", true)])
     func `each stream has each call once, with its id and its time`(mode: String, losesPackets: Bool) async throws {
-        try await AgentSite.run(SiteOptions(settings: "heal: \(mode)")) { site in
+        try await AgentCluster.run(SiteOptions(settings: "heal: \(mode)")) { site in
             try await Player.play(["agents"], at: site)
             let streams = [Stream(), Stream(), Stream()]
             async let _ = streams[0].follow(.dialog, at: 1)
@@ -73,7 +73,7 @@ import Testing
     }
 
     @Test func `a contact that came and went on the other side reaches the stream`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)
             let stream = Stream()
             async let _ = stream.follow(.contact, at: 1)
@@ -94,7 +94,7 @@ import Testing
     }
 
     @Test func `a call that ends with its agent's journal lies in a reported loss`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)
             let stream = Stream()
             async let _ = stream.follow(.dialog, at: 1)
@@ -110,7 +110,7 @@ import Testing
 
     @Test func `a program keeps its contacts on both sides, gets a lease, and repeats a removal`() async throws {
         let settings = "heal: on\nprograms: {publish: true, leases: [{name: billing, nodes: [1, 2, 3]}]}"
-        try await AgentSite.run(SiteOptions(settings: settings)) { site in
+        try await AgentCluster.run(SiteOptions(settings: settings)) { site in
             try await Player.play(["agents"], at: site)
             try await Cluster.connect(Self.addresses(3, 1, 2)) { cluster in
                 try await Player.play(reset + ["wait 20"], at: site)

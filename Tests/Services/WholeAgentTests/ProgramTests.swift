@@ -26,7 +26,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func `a stream goes on with another agent, and has each call once`(isKilled: Bool) async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             try await Player.play(["agents"], at: site)
             let agents = site.options.nodes.map { "\(SimulatedSite.address(of: $0))" }.joined(separator: ", ")
             let names = (0..<40).map { "call\($0)" }
@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test func `signals of another server arrive at once, and a silent agent is a gap`() async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             try await Player.play(["agents"], at: site)
             let server = try #require(await site.servers[2]).model.node
             let signals = SharedValue<[ClusterSignal]>([])
@@ -80,7 +80,7 @@ import Testing
 
     @Test(arguments: [false, true])
     func `contacts that agents carry past a broken link need no sync`(allowsCapture: Bool) async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2, allowsCapture: allowsCapture)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, allowsCapture: allowsCapture)) { site in
             try await Player.play(["agents"], at: site)
             for id in site.options.nodes { site.network.host(id).closedPorts = [SimulatedServer.port] }
             try await Player.play(["reset 1 2", "wait 40"], at: site)

@@ -42,7 +42,7 @@ import Testing
         options.keepsTwins = given.contains("twins")
         options.showsConfiguration = !given.contains("hidden")
         options.allowsCapture = !given.contains("blind")
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             var player = Player(site: site)
             for words in lines.dropFirst(given.isEmpty ? 0 : 1) + [["agree"]] { try await player.play(words) }
         }
@@ -51,12 +51,12 @@ import Testing
 
 /// Performs the lines of a script.
 struct Player {
-    let site: AgentSite
+    let site: AgentCluster
     private var closeSpare: @Sendable () -> Void = {}
 
-    init(site: AgentSite) { self.site = site }
+    init(site: AgentCluster) { self.site = site }
 
-    static func play(_ lines: [String], at site: AgentSite) async throws {
+    static func play(_ lines: [String], at site: AgentCluster) async throws {
         var player = Player(site: site)
         for line in lines { try await player.play(line.split(separator: " ").map(String.init)) }
     }
@@ -90,7 +90,9 @@ struct Player {
         case "agree": try await site.expectAgreement()
         case "syncs":
             let count = await site.takeSyncCount()
-            guard count <= numbers[0] else { throw AgentSite.Failure(description: "a server has given \(count) syncs") }
+            guard count <= numbers[0] else {
+                throw AgentCluster.Failure(description: "a server has given \(count) syncs")
+            }
         default: try await control(words[0], words[1], numbers[0])
         }
         // A phone waits for its answer, and the packets of its server are faster.
@@ -105,7 +107,7 @@ struct Player {
         case ("start", "agent"): try await site.startAgent(id)
         case ("suspend", "agent"): await site.agents[id]?.process.suspend()
         case ("resume", "agent"): await site.agents[id]?.process.resume()
-        default: throw AgentSite.Failure(description: "unknown line")
+        default: throw AgentCluster.Failure(description: "unknown line")
         }
     }
 }

@@ -10,7 +10,7 @@ import Testing
     func `all copies agree, and are right, after random faults`(seed: UInt64) async throws {
         var writer = ScriptWriter(seed: seed)
         let script = writer.script()
-        try await AgentSite.run(writer.options) { try await Player.play(script, at: $0) }
+        try await AgentCluster.run(writer.options) { try await Player.play(script, at: $0) }
     }
 }
 

@@ -12,7 +12,7 @@ import Testing
     func `a returning server knows the routes to the loopback node before its first link`(mode: String, hasAgent: Bool)
         async throws
     {
-        try await AgentSite.run(SiteOptions(nodes: 1...2, tagOwner: 1, settings: "heal: \(mode)")) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, tagOwner: 1, settings: "heal: \(mode)")) { site in
             try await Player.play(["agents", "wait 5"], at: site)
             if !hasAgent { await site.endAgent(1, isKilled: true) }
             await site.killServer(1)

@@ -54,7 +54,7 @@ import Testing
 
     @Test(arguments: FileFault.allCases)
     func `a file fails on all hosts, and tag and healing do not wait for it`(fault: FileFault) async throws {
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             try await Player.play(["agents"], at: site)
             var places: [URL] = []
             for id in Self.all { places.append(try fault.cause(in: try await site.stopForFolder(id), of: id)) }
@@ -70,7 +70,7 @@ import Testing
     }
 
     @Test func `a folder that is removed later is filled again`() async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             try await Player.play(["agents", "register ann at 1", "agree"], at: site)
             let folder = try #require(await site.agents[1]).folder
             try FileManager.default.removeItem(at: folder)
@@ -80,7 +80,7 @@ import Testing
     }
 
     @Test func `a log with a changed bit is set aside, and healing goes on`() async throws {
-        try await AgentSite.run(SiteOptions()) { site in
+        try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "register bob at 2", "wait 5", "unregister bob at 2", "wait 5"], at: site)
             let file = try await site.stopForFolder(2).appendingPathComponent("agent-1-2.db")
             var bytes = try Data(contentsOf: file)
@@ -101,7 +101,7 @@ import Testing
 
     @Test(arguments: PortFault.allCases)
     func `another program has a port, and the mirror does not wait for it`(fault: PortFault) async throws {
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             let host = site.network.host(3)
             let gossip = BINEndpoint(host: "\(host.address)", port: 5581)
             let other = host.launch {
@@ -132,7 +132,7 @@ import Testing
         var options = options
         // No server has the tag.
         options.tagOwner = 99
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             let other = site.network.host(3).launch {
                 try? await Current.network.listen(on: SimulatedServer.loopbackNode.url, .init(), inbox: PacketInbox())
                     .run()
@@ -145,7 +145,7 @@ import Testing
     }
 
     @Test func `the capture fails, and the logs of the agents stand in`() async throws {
-        try await AgentSite.run(SiteOptions(nodes: 1...2)) { site in
+        try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             site.network.host(2).captureFailure = "No buffer space available"
             for id: Int32 in [1, 2] { try await site.startAgent(id) }
             try await site.expectFinding("failed-duty", "No buffer space", at: 1)
@@ -165,7 +165,7 @@ import Testing
             tags: [{name: vip, preference: [1, 2]}]
             failover: {sip: none, witnesses: [{id: 3, ip: \(SimulatedSite.address(of: 3))}]}
             """
-        try await AgentSite.run(options) { site in
+        try await AgentCluster.run(options) { site in
             for id in Self.all { try await site.startAgent(id) }
             try await site.expectLease(at: 1)
             var places: [URL] = []
@@ -186,7 +186,7 @@ import Testing
     }
 }
 
-extension AgentSite {
+extension AgentCluster {
     fileprivate func stopForFolder(_ id: Int32) async throws -> URL {
         let folder = try #require(agents[id]).folder
         await endAgent(id, isKilled: false)

@@ -1,3 +1,4 @@
+import BINAgent
 import BINFormats
 import BINGossip
 import BINHTTPClient
@@ -5,7 +6,6 @@ import BINManagement
 import BINMember
 import BINNode
 import BINProvisioning
-import BINReports
 import BINServices
 import BINStore
 import BINWeb
@@ -65,7 +65,7 @@ final class SimulatedAgent: Sendable {
         process = host.launch { [service, reloads, site] in
             let runner = ServiceRunner(http: nil, logger: .silent, complain: note)
             do {
-                let part = try await service.part(in: runner, Journal(note: note)) {
+                let part = try await AgentAssembly.part(service, in: runner, Journal(note: note)) {
                     note("\($0)")
                 }
                 site.act { $0 = part.site }

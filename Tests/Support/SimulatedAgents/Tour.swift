@@ -37,7 +37,7 @@ package final class Tour: Sendable {
         options.nodeTimeout = 10
         options.settings = Self.settings
         // The preparation takes less than that on the simulated clock.
-        try await AgentSite.run(options, from: Int64(NodeClock.unixMilliseconds / 1000) - 60) { site in
+        try await AgentCluster.run(options, from: Int64(NodeClock.unixMilliseconds / 1000) - 60) { site in
             try await prepare(site)
             guard isWatched else { return try await play(at: site) }
             try await site.network.followWallClock()
@@ -47,7 +47,7 @@ package final class Tour: Sendable {
         }
     }
 
-    private func prepare(_ site: AgentSite) async throws {
+    private func prepare(_ site: AgentCluster) async throws {
         for node in Self.nodes { try await site.startAgent(node) }
         let started = await site.agents
         agents.act { $0 = started }
@@ -57,7 +57,7 @@ package final class Tour: Sendable {
         try await site.expectAgreement()
     }
 
-    private func play(at site: AgentSite) async throws {
+    private func play(at site: AgentCluster) async throws {
         say("The cluster is healthy. Node \(try await owner().map { "\($0)" } ?? "?") has the sharing tag vip.")
         await showRecords(of: site)
         say("\nIn 15 seconds, a network partition cuts node 3 off.")
@@ -99,7 +99,7 @@ package final class Tour: Sendable {
         try await list("findings", at: "/v1/findings").filter { ["node-down", "missing-link"].contains($0["rule"]) }
     }
 
-    private func showRecords(of site: AgentSite) async {
+    private func showRecords(of site: AgentCluster) async {
         for node in Self.nodes { say("  node \(node) has \(await site.records(on: node).joined(separator: ", "))") }
     }
 

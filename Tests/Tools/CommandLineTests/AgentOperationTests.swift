@@ -4,6 +4,7 @@
     import BINWire
     import Foundation
     import NIOHTTP1
+    import StandIns
     import TestSupport
     import Testing
 

@@ -1,5 +1,6 @@
 #if Sodium
     import Foundation
+    import StandIns
     import TestSupport
     import Testing
 

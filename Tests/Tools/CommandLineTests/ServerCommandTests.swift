@@ -3,6 +3,7 @@ import BINWeb
 import BINWire
 import Foundation
 import NIOHTTP1
+import StandIns
 import Synchronization
 import TestSupport
 import Testing

@@ -1,8 +1,9 @@
 package import BINHealing
 
-/// Decides when an agent reads all rows of one kind of data. It does no I/O.
+/// Decides when a comparison needs all rows of one kind of data again. It does no I/O.
 ///
-/// As with a `SyncScheduler`, one snapshot serves all requests, and the pause after it grows with its cost.
+/// One snapshot serves the requests of all peers, and the pause after it grows with its cost. A list is then read at once.
+/// A sync waits for the `SyncScheduler`, which joins it with those of other readers.
 package struct RowSchedule: Sendable {
     /// The open request: its reason, the time at which it is due, and the earliest start of a snapshot that satisfies it.
     private var request: (reason: SyncReason, due: Duration, since: Duration)?

@@ -40,7 +40,7 @@ public final class ClusterDoctor: Sendable {
     package let source: any ClusterSource
     package let copies: LiveCopies
     package let id: Int32
-    let evidence: Evidence
+    let evidence: DoctorEvidence
     private let readsAll: Bool
     /// Whether it observes for good, and shows the present.
     private let isWatching: Bool
@@ -73,7 +73,7 @@ public final class ClusterDoctor: Sendable {
         self.source = source
         self.readsAll = readsAll || keeper != nil
         isWatching = keeper != nil || !readsData
-        evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
+        evidence = DoctorEvidence(of: cluster, in: source, release: release, servers: servers)
         copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper)
         source.add(evidence)
         if readsData { source.add(copies) }

@@ -24,7 +24,7 @@ extension MemberSource {
     /// Why no sync of contacts is requested, as a phrase after "because"; nil if it is safe.
     package var syncObstacle: String? { feed.state.act { $0.size.obstacle } }
 
-    func expect(_ size: SyncSize) { feed.state.act { $0.size = size } }
+    package func expect(_ size: SyncSize) { feed.state.act { $0.size = size } }
 
     package func sync(_ kind: Kind, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
         try await sync(capability: kind.capability, from: donor, receive)
@@ -49,7 +49,7 @@ extension MemberSource {
         return received.act { $0 }
     }
 
-    func sync(
+    package func sync(
         capability: String, from donor: SourceNode, isForCopy: Bool = true, _ receive: @escaping SyncReceiver
     ) async throws {
         guard let queue = syncQueues[capability] else { return }

@@ -3,7 +3,7 @@ import BINMember
 import BINMessages
 import BINReplica
 import BINWire
-import ManagementProtocol
+package import ManagementProtocol
 import Scheduling
 
 /// Asks servers again and again for their nodes, links and capabilities.
@@ -21,14 +21,17 @@ package final class ServerPoll: Sendable {
 
     private let group: ServerGroup
     private let clients: [Int32: ManagementClient]
-    private let rows: RowComparer?
+    private let complete: @Sendable (inout ServerExamination) -> Void
     private let state = SharedValue(State())
     /// Learn of each answer and each failure.
     let subscribers = Subscribers()
 
     /// - Parameter others: further servers by id, which have not been asked yet.
-    /// - Parameter rows: adds its results to each examination. It needs a group of one server.
-    package init(_ group: ServerGroup, others: [Int32: ManagementClient] = [:], rows: RowComparer? = nil) {
+    /// - Parameter complete: adds to each examination of a server.
+    package init(
+        _ group: ServerGroup, others: [Int32: ManagementClient] = [:],
+        completing complete: @escaping @Sendable (inout ServerExamination) -> Void = { _ in }
+    ) {
         var clients = others
         for case ((let id?, let client), _) in group.failures { clients[id] = client }
         for server in group.servers {
@@ -38,7 +41,7 @@ package final class ServerPoll: Sendable {
         }
         self.group = group
         self.clients = clients
-        self.rows = rows
+        self.complete = complete
     }
 
     /// The servers that have answered at some time, ordered by id.
@@ -130,7 +133,7 @@ package final class ServerPoll: Sendable {
             }
             let start = TimePoint.now
             if var result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
-                rows?.complete(&result)
+                complete(&result)
                 observers.note(.examined(id, result))
                 count += 1
             }

@@ -3,7 +3,7 @@ package import BINManagement
 import BINMember
 import BINMessages
 package import BINReplica
-import BINWire
+package import BINWire
 package import ManagementProtocol
 import Scheduling
 
@@ -13,9 +13,7 @@ package final class ServerSource: ClusterSource {
     /// The only cluster to show; nil for all.
     private let cluster: Int32?
     private let poll: ServerPoll
-    private let logs: LogFeed?
-    /// Compares the data other than phones and calls with those of the other agents, while an agent runs it.
-    package let rows: RowComparer?
+    private let supplement: (any SourceSupplement)?
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
     /// Whether the observers know which server is local.
@@ -23,21 +21,23 @@ package final class ServerSource: ClusterSource {
 
     /// - Parameters:
     ///   - others: further servers by id, which have not been asked yet.
-    ///   - logs: gives syncs instead of lists, and the changes that the traffic lacks. It needs a group of one server.
-    package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:], logs: LogFeed? = nil) {
+    ///   - supplement: needs a group of one server.
+    ///   - complete: adds to each examination of a server.
+    package init(
+        _ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:],
+        supplement: (any SourceSupplement)? = nil,
+        completing complete: @escaping @Sendable (inout ServerExamination) -> Void = { _ in }
+    ) {
         self.group = group
         self.cluster = cluster
-        self.logs = logs
-        rows = logs.map(RowComparer.init)
-        poll = ServerPoll(group, others: others, rows: rows)
-        if let logs { add(logs.members) }
-        if let rows { add(rows) }
+        self.supplement = supplement
+        poll = ServerPoll(group, others: others, completing: complete)
     }
 
-    /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.
-    package convenience init(following group: ServerGroup, logs: LogFeed? = nil) async throws {
+    /// Creates a source for a follower. Throws an error unless the traffic of a server can be read.
+    package convenience init(following group: ServerGroup) async throws {
         _ = try group.clusters(only: nil)
-        self.init(group, cluster: nil, logs: logs)
+        self.init(group, cluster: nil)
         await findTraffic()
         try await requireChanges()
     }
@@ -48,11 +48,11 @@ package final class ServerSource: ClusterSource {
         traffic.act { $0 = local }
     }
 
-    /// Throws an error unless the traffic of the local server can be read, or the server has a row.
-    package func requireChanges() async throws {
+    /// Throws an error unless the traffic of the local server can be read, or the caller is its loopback node.
+    package func requireChanges(asLoopbackNode: Bool = false) async throws {
         guard var local = traffic.act({ $0 }) else { throw ServerFailure("\(TrafficObstacle.elsewhere)") }
         guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
-        guard logs?.members.rows.isEmpty != false else { return }
+        guard !asLoopbackNode else { return }
         if let server = poll.servers.first(where: { $0.id == id }), local.isOutdated(by: server) {
             local = await LocalTraffic(of: server, within: group.timeout)
         }
@@ -86,9 +86,8 @@ package final class ServerSource: ClusterSource {
 
     /// Tells the observers of contacts that the agent has written to its server. Neither traffic nor logs show them.
     /// - Parameter packets: the changes as the server would send them to the agent's member.
-    package func note(written packets: [[UInt8]], by node: Int32, in cluster: Int32) {
+    package func note(written packets: [[UInt8]], by node: Int32, at address: IPAddress) {
         let observers = observers.act { $0 }
-        let address = logs?.members.member(in: cluster).flatMap { IPAddress($0.server.host) } ?? .unspecified
         for packet in packets {
             guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { continue }
             observers.change(packet.span.bytes, header, of: .contact, by: node, at: address)
@@ -120,8 +119,8 @@ package final class ServerSource: ClusterSource {
             observers.note(.noTraffic(.encrypted, cluster: cluster))
         }
         hasStarted.update { $0 = true }
-        let feed = LocalFeed(of: local, id: id, poll: poll, observers: logs?.gate(before: observers) ?? observers)
-        await withDiscardingTaskGroup { [poll, cluster, group, logs] tasks in
+        let feed = LocalFeed(of: local, id: id, poll: poll, observers: supplement?.gate(before: observers) ?? observers)
+        await withDiscardingTaskGroup { [poll, cluster, group, supplement] tasks in
             tasks.addTask {
                 await poll.run(
                     for: observers, following: observers.interests.contains(.gaps) ? id : nil,
@@ -136,14 +135,14 @@ package final class ServerSource: ClusterSource {
                 tasks.addTask {
                     await feed.watchSockets { sockets, cost in
                         poll.note(sockets)
-                        return logs?.note(sockets, after: cost) ?? Polling.sockets.usual
+                        return supplement?.note(sockets, after: cost) ?? Polling.sockets.usual
                     }
                 }
             }
-            tasks.addTask { await logs?.run() }
+            tasks.addTask { await supplement?.run() }
             await tick(observers) {
                 let (events, isBehind) = (feed.tick(), feed.isBehind)
-                return (logs?.tick(feed.server, traffic: events, isBehind: isBehind, to: observers) ?? events)
+                return (supplement?.tick(feed.server, traffic: events, isBehind: isBehind, to: observers) ?? events)
                     + poll.obstacles(of: id) + storage.events + (isBehind ? [.behind] : [])
             }
         }
@@ -151,7 +150,7 @@ package final class ServerSource: ClusterSource {
 
     /// Ticks after each answer of a server, after each change of its sockets or its member, and otherwise at intervals.
     private func tick(_ observers: SourceObservers, after events: @Sendable () -> [SourceEvent]) async {
-        let alarm = logs?.alarm ?? Alarm()
+        let alarm = supplement?.alarm ?? Alarm()
         poll.subscribers.add(alarm)
         repeat {
             for event in events() + [.tick] { observers.note(event) }
@@ -166,7 +165,7 @@ package final class ServerSource: ClusterSource {
         poll.servers.compactMap { server in
             var node = Self.node(server)
             node.cluster = server.cluster(sharing: kind)
-            switch logs?.members.reading(of: kind) {
+            switch supplement?.snapshotMethod(for: kind) {
             case .sync?: node.isListed = false
             case .wait?: return nil
             case .list?, nil: break
@@ -200,7 +199,7 @@ package final class ServerSource: ClusterSource {
     }
 
     /// Returns whether an agent can get the records of a server by a sync.
-    package func hasRow(_ choice: LoopbackRow.Choice, for kind: ClusterRecord.Kind) -> Bool {
+    package func hasRow(_ choice: LoopbackNode.Choice, for kind: ClusterRecord.Kind) -> Bool {
         group.servers.contains { server in
             server.cluster(sharing: kind).flatMap { server.clusters[$0] }.flatMap(choice.row(in:)) != nil
         }
@@ -222,10 +221,9 @@ package final class ServerSource: ClusterSource {
         _ receive: @escaping SyncReceiver
     ) async throws {
         guard let subject = kind.subject else { return }
-        if let logs, !node.isListed {
-            try await logs.members.sync(kind, from: node, receive)
-            // The snapshot has these changes, but not their times.
-            return logs.passOwnChanges(of: try server(node), olderThan: .zero, to: observers.act { $0 })
+        if let supplement, !node.isListed {
+            try await supplement.sync(kind, from: node, receive)
+            return supplement.passOwnChanges(of: try server(node), to: observers.act { $0 })
         }
         func counting(_ record: ClusterRecord) -> ClusterRecord {
             ReadProgress.current?.add(records: 1)

@@ -5,15 +5,15 @@ import BINWire
 import LibC
 import Logging
 import NIOCore
-import NIOHTTP1
+package import NIOHTTP1
 import Scheduling
 
 /// A request to the API of an agent.
-struct AgentRequest: Sendable {
-    var method: HTTPMethod
-    let target: String
-    var body: [UInt8]?
-    var type = "application/json"
+package struct AgentRequest: Sendable {
+    package var method: HTTPMethod
+    package let target: String
+    package var body: [UInt8]?
+    package var type = "application/json"
     /// The statuses that are not errors.
     var accepted: [HTTPResponseStatus] = [.ok]
     /// How long the agent may stay silent.

@@ -115,7 +115,7 @@ extension ClusterError {
         ]
     }
 
-    init?(json bytes: [UInt8]) {
+    package init?(json bytes: [UInt8]) {
         guard let object = try? JSONParser.parse(bytes), let text = object["error"]?.string,
             let kind = object["kind"]?.string
         else { return nil }

@@ -51,7 +51,7 @@ extension ClientAPI {
     /// Returns the answer of a peer's agent; nil if it has none within a second.
     /// - Parameter wait: the further milliseconds for which the answer may wait for news.
     func briefly(_ request: AgentRequest, _ node: Int32, wait: Int32 = 0) async -> [UInt8]? {
-        try? await within(.milliseconds(1000 + wait)) { try await self.pass(request, to: node, wait: wait) }
+        try? await within(.milliseconds(1000 + wait)) { try await self.host.pass(request, to: node, wait: wait) }
     }
 
     // MARK: Records

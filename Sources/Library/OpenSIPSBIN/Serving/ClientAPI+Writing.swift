@@ -61,7 +61,7 @@ extension ClientAPI {
         let failures: [ClusterError?]? = try? await peers.concurrentMap { peer in
             guard !peer.isDown else { return .down(peer.id) }
             do throws(ClusterError) {
-                for request in requests { _ = try await self.pass(request, to: peer.id) }
+                for request in requests { _ = try await self.host.pass(request, to: peer.id, wait: 0) }
                 return nil
             } catch {
                 return error

@@ -1,4 +1,3 @@
-package import AgentProtocol
 import BINFormats
 package import BINHTTPClient
 import BINManagement
@@ -62,7 +61,10 @@ package final class ClientAPI: Sendable {
             tasks.addTask { await PeerChanges(of: self).run() }
             let peers = PeerSignals(of: self)
             tasks.addTask { await peers.run() }
-            tasks.addTask { await self.board.run(members: { self.host.members }, obstacle: peers.update) }
+            tasks.addTask {
+                await self.board.run(
+                    members: { self.host.members }, obstacle: peers.update, snapshot: self.host.snapshot)
+            }
             // Servers forget counts that are not repeated, and this agent forgets such claims.
             while (try? await writes.wait()) != nil {
                 while (try? await Task.wait(for: .milliseconds(500))) != nil {
@@ -79,21 +81,11 @@ package final class ClientAPI: Sendable {
     /// Answers a program.
     package func respond(_ request: HTTPRequest) async -> HTTPResponse { await respond(request, isPassedOn: false) }
 
-    /// Answers another agent, which passes on the request of a program.
+    /// Answers another agent, which passes on the request of a program. Returns nil for a stream, which cannot be passed on.
     /// - Parameter wait: how long the answer may wait for news.
-    package func answer(method: String, target: String, type: String, body: [UInt8], wait: Duration) async
-        -> AgentMessage.Content
-    {
-        if target.hasPrefix(RowComparer.path), let rows = (access.source as? ServerSource)?.rows {
-            return rows.answer(body, at: target)
-        }
-        guard var request = HTTPRequest(HTTPMethod(rawValue: method), target: target, body: body),
-            request.path != ProgramRoute.changes, request.path != ProgramRoute.signals
-        else { return .refusal("\(AgentFault.malformed)") }
-        request.headers["content-type"] = type
-        let response = await respond(request, isPassedOn: true, wait: wait)
-        guard case .bytes(let bytes) = response.body else { return .refusal("\(AgentFault.malformed)") }
-        return .site(status: Int32(response.status.code), body: bytes)
+    package func respond(toPeer request: HTTPRequest, wait: Duration) async -> HTTPResponse? {
+        guard request.path != ProgramRoute.changes, request.path != ProgramRoute.signals else { return nil }
+        return await respond(request, isPassedOn: true, wait: wait)
     }
 
     private func respond(_ request: HTTPRequest, isPassedOn: Bool, wait: Duration = .zero) async -> HTTPResponse {
@@ -152,26 +144,6 @@ package final class ClientAPI: Sendable {
             case .unavailable, .stale, .ended: .serviceUnavailable
             }
         return response
-    }
-
-    /// Passes a request to the agent of a peer, and returns the body of its answer.
-    /// - Parameter wait: the milliseconds for which the answer may wait for news.
-    func pass(_ request: AgentRequest, to node: Int32, wait: Int32 = 0) async throws(ClusterError) -> [UInt8] {
-        let content = AgentMessage.Content.askSite(
-            method: request.method.rawValue, target: request.target, type: request.type, body: request.body ?? [],
-            wait: wait)
-        var reason = "\(AgentFault.malformed)"
-        switch await host.ask(content, of: node) {
-        case .site(200, let body): return body
-        case .site(_, let body):
-            guard let error = ClusterError(json: body) else { break }
-            if error.kind == .notConfirmed { throw error }
-            if error.kind == .refused { throw ClusterError(.refused, error.description, nodes: [node]) }
-            reason = error.description
-        case .refusal(let refusal): reason = refusal
-        default: break
-        }
-        throw ClusterError(.notConfirmed, "node \(node) is not reached, because \(reason)", nodes: [node])
     }
 
     /// Only the agent that has a lease knows the program that holds it.

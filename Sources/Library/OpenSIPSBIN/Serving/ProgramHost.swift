@@ -1,4 +1,3 @@
-package import AgentProtocol
 package import BINMessages
 package import BINReplica
 package import BINSources
@@ -19,8 +18,11 @@ package protocol ProgramHost: Sendable {
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)]
     /// The peers whose packets to the own server may have been lost or held back just now.
     var disturbedPeers: Set<Int32> { get }
-    /// Returns the answer of the agent of a peer, or a refusal.
-    func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content
+    /// Passes a request to the agent of a peer, and returns the body of its answer.
+    /// - Parameter wait: the milliseconds for which the answer may wait for news.
+    func pass(_ request: AgentRequest, to node: Int32, wait: Int32) async throws(ClusterError) -> [UInt8]
+    /// Returns the packets of syncs with all gateways, or with the whole cache.
+    func snapshot(of kind: ClusterSignal.Kind) async throws -> [[UInt8]]
     /// Returns the place for the contacts that a member sends; nil if only the follower needs them.
     /// - Parameter isOrigin: whether this server stands for the one at which the change began.
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper?
@@ -73,15 +75,15 @@ package enum LeaseState: Sendable {
 
 /// The paths of the API for programs (Spec/extensions/programs.md).
 package enum ProgramRoute {
-    static let cluster = "/v1/cluster"
-    static let changes = "/v1/changes"
-    static let records = "/v1/records"
-    static let published = "/v1/published"
-    static let counts = "/v1/own-counts"
-    static let signals = "/v1/signals"
-    static let messages = "/v1/messages"
-    static let leases = "/v1/leases/"
-    static let leaseList = "/v1/leases"
+    package static let cluster = "/v1/cluster"
+    package static let changes = "/v1/changes"
+    package static let records = "/v1/records"
+    package static let published = "/v1/published"
+    package static let counts = "/v1/own-counts"
+    package static let signals = "/v1/signals"
+    package static let messages = "/v1/messages"
+    package static let leases = "/v1/leases/"
+    package static let leaseList = "/v1/leases"
     /// Only other agents can ask for these two.
     static let changeLog = "/v1/change-log"
     static let signalLog = "/v1/signal-log"

@@ -84,6 +84,22 @@ extension ClusterSignal.Kind {
     }
 }
 
+extension MemberSource {
+    /// Returns the packets of syncs with all states of a kind, each from a server that has synced them.
+    func snapshot(of kind: ClusterSignal.Kind) async throws -> [[UInt8]] {
+        var all: [[UInt8]] = []
+        for capability in kind.capabilities {
+            let holders = roster.peers.filter { $0.isLinked && $0.capabilities[capability] != nil }
+            guard !holders.isEmpty else { continue }
+            guard let donor = holders.first(where: { $0.capabilities[capability] == true }) else {
+                throw ClusterError(.unavailable, "no server has synced \(capability)")
+            }
+            all += try await packets(of: [capability], on: donor.id)
+        }
+        return all
+    }
+}
+
 extension ClusterSignal.Message {
     /// The longest text, in bytes. It also fits into a message between agents.
     private static let limit = 48_000

@@ -1,4 +1,3 @@
-import BINHealing
 import BINMember
 import BINReplica
 import BINSources
@@ -151,8 +150,12 @@ final class SignalBoard: SourceObserver {
     // MARK: Running
 
     /// Reads states and tells the loops of gaps, until the task is cancelled.
-    /// - Parameter obstacle: returns why the signals of other agents may be missing at present.
-    func run(members: () -> [MemberSource], obstacle: () -> String? = { nil }) async {
+    /// - Parameters:
+    ///   - obstacle: returns why the signals of other agents may be missing at present.
+    ///   - snapshot: returns the packets of syncs with all states of a kind.
+    func run(
+        members: () -> [MemberSource], obstacle: () -> String? = { nil }, snapshot: (Kind) async throws -> [[UInt8]]
+    ) async {
         observe(members())
         try? await alarm.wait()
         while !Task.isCancelled {
@@ -160,7 +163,7 @@ final class SignalBoard: SourceObserver {
             observe(members)
             for case let reason? in [obstacle(), Self.obstacle(to: members)] { noteGap(reason) }
             tell()
-            await readStates(from: members)
+            await readStates(from: snapshot)
             try? await Task.wait(for: .milliseconds(100))
             // Entries expire, and readers expect a sign of life.
             if state.act({ $0.isSettled }) { try? await alarm.wait(until: .now + .seconds(1)) }
@@ -174,7 +177,7 @@ final class SignalBoard: SourceObserver {
         for subscriber in subscribers { subscriber.inlet.end() }
     }
 
-    private func readStates(from members: [MemberSource]) async {
+    private func readStates(from snapshot: (Kind) async throws -> [[UInt8]]) async {
         let due: Set<Kind> = state.act { state in
             guard state.gap.map({ .now - $0.time > .seconds(1) }) != false else { return [] }
             let due = state.wanted.subtracting(state.read)
@@ -182,16 +185,12 @@ final class SignalBoard: SourceObserver {
             return due
         }
         guard !due.isEmpty else { return }
+        // A sync may have to wait for its turn, and readers expect a sign of life.
+        async let _: Void = keepTelling()
         var packets: [[UInt8]] = []
-        for member in members {
-            for capability in due.flatMap(\.capabilities) {
-                let holders = member.roster.peers.filter { $0.isLinked && $0.capabilities[capability] != nil }
-                guard !holders.isEmpty else { continue }
-                guard let donor = holders.first(where: { $0.capabilities[capability] == true }),
-                    let sync = try? await member.packets(of: [capability], on: donor.id)
-                else { return await rest(after: "no server has given a sync of \(capability)") }
-                SyncReason.program.count(syncOf: capability)
-                packets += sync
+        for kind in due {
+            do { packets += try await snapshot(kind) } catch {
+                return await rest(after: "no server has given a sync of the \(kind == .cache ? "cache" : "gateways")")
             }
         }
         guard let signals = ClusterSignal.all(inSync: packets) else {
@@ -206,6 +205,8 @@ final class SignalBoard: SourceObserver {
             state.read.formUnion(due)
         }
     }
+
+    private func keepTelling() async { while (try? await Task.wait(for: .milliseconds(500))) != nil { tell() } }
 
     /// Puts off the next read, so that a failing one does not keep a server busy.
     private func rest(after failure: String) async {

@@ -1,4 +1,3 @@
-import AgentProtocol
 import BINHTTPClient
 import BINMember
 import BINReplica
@@ -61,7 +60,8 @@ extension Cluster {
         let partition = TestPartition(of: clientAPI) { !agent.hasMajority }
         shared.act { $0.addresses[address] = agent.id }
         async let _: Void = listener.run { request in
-            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await partition.respond(request)
+            request.path.hasPrefix(GossipRoute.values)
+                ? shared.act { $0.respond(request) } : await partition.respond(request)
         }
         return try await body(address)
     }
@@ -143,7 +143,12 @@ private struct TestAgent: ProgramHost {
     var disturbedPeers: Set<Int32> { [] }
 
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] { [] }
-    func ask(_ content: AgentMessage.Content, of node: Int32) -> AgentMessage.Content { .refusal("it has no peers") }
+
+    func pass(_ request: AgentRequest, to node: Int32, wait: Int32) throws(ClusterError) -> [UInt8] {
+        throw ClusterError(.notConfirmed, "a test agent has no peers", nodes: [node])
+    }
+
+    func snapshot(of kind: ClusterSignal.Kind) async throws -> [[UInt8]] { try await source.snapshot(of: kind) }
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? { nil }
 
     func lease(_ name: String, isWanted: Bool) -> LeaseState {

@@ -1,5 +1,5 @@
 import BINAnalysis
-import BINFormats
+package import BINFormats
 import BINMessages
 import BINReplica
 import BINStore
@@ -68,7 +68,7 @@ extension PipeRecord {
 
 extension ClusterData.HeldContact {
     /// The fields of the contact as `inspect --json` names them, and the nodes that have it.
-    var json: JSONValue {
+    package var json: JSONValue {
         let differences = differences.sorted { $0.key < $1.key }.map { node, fields -> JSONValue in
             ["node": .of(node), "fields": .array(fields.map { .string($0.rawValue) })]
         }
@@ -81,7 +81,7 @@ extension ClusterData.HeldContact {
 }
 
 extension ClusterData.HeldDialog {
-    var json: JSONValue {
+    package var json: JSONValue {
         ListedRecord(dialog, node: "\(dialog.sender)").object(
             with: [("nodes", .array(nodes.map { .of($0) })), ("missing", .array(missing.map { .of($0) }))])
     }

@@ -3,7 +3,7 @@ package import BINCapture
 package import BINFormats
 package import BINReplica
 import BINTransport
-import NIOPosix
+package import NIOPosix
 
 /// The contacts, dialogs and counters of a ``ConsoleModel`` at one moment. Contacts and dialogs are JSON objects.
 package protocol ConsoleData: Sendable {
@@ -22,11 +22,13 @@ package struct ConsolePage: Sendable {
     package var records: [JSONValue]
     /// The position to continue from; nil after the last page.
     package var next: String?
+
+    package init(records: [JSONValue], next: String? = nil) { (self.records, self.next) = (records, next) }
 }
 
 extension NIOThreadPool {
     /// The thread for searches, which look at every record. In the shared pool, they would delay the votes on leases.
-    static let searches = NIOThreadPool.oneThread()
+    package static let searches = NIOThreadPool.oneThread()
 }
 
 extension ClusterData: ConsoleData {

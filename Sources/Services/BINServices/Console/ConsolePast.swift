@@ -1,20 +1,20 @@
-import BINAnalysis
+package import BINAnalysis
 import BINCapture
 import BINFormats
-import BINMember
-import BINMessages
+package import BINMember
+package import BINMessages
 import BINReplica
-import BINStore
+package import BINStore
 import BINTransport
 import BINWeb
-import BINWire
+package import BINWire
 import NIOHTTP1
 import NIOPosix
 import Scheduling
 
 /// The past of a live console: the packets, the earlier records and the events for its clients.
-final class ConsolePast: Sendable {
-    let history: SharedValue<MemberHistory>
+package final class ConsolePast: Sendable {
+    package let history: SharedValue<MemberHistory>
     let events: EventLog
     /// The packets that have left the memory; nil to forget them.
     let file: HistoryFile?
@@ -29,7 +29,9 @@ final class ConsolePast: Sendable {
     /// - Parameters:
     ///   - release: the release of all nodes; nil to detect it.
     ///   - memory: the maximum number of bytes.
-    init(at endpoint: IPEndpoint, release: Release?, memory: Int, file: HistoryFile?, events: EventLog = EventLog()) {
+    package init(
+        at endpoint: IPEndpoint, release: Release?, memory: Int, file: HistoryFile?, events: EventLog = EventLog()
+    ) {
         var past = MemberHistory(at: endpoint, release: release, memory: memory, since: .now)
         past.keepsForgotten = file != nil
         history = SharedValue(past)
@@ -37,7 +39,7 @@ final class ConsolePast: Sendable {
         self.events = events
     }
 
-    @Sendable func record(_ packet: RawSpan, _ header: PacketHeader, from address: IPAddress) {
+    @Sendable package func record(_ packet: RawSpan, _ header: PacketHeader, from address: IPAddress) {
         let isWanted = events.isWanted
         let changes = history.act { history in
             history.recordsChanges = isWanted

@@ -4,7 +4,7 @@ import BINFormats
 import BINReplica
 package import BINWeb
 import NIOCore
-import NIOHTTP1
+package import NIOHTTP1
 
 /// The web page of a cluster, and an API for other programs. Both are read-only.
 ///
@@ -61,9 +61,12 @@ package struct ConsoleSite: Sendable {
             "/": file("text/html; charset=utf-8", PackageResources.console_html),
             "/console.css": file("text/css; charset=utf-8", PackageResources.console_css),
             "/console.js": file("text/javascript; charset=utf-8", PackageResources.console_js),
-            "/openapi.json": file("application/json", PackageResources.openapi_json),
+            "/openapi.json": file("application/json", description),
         ]
     }()
+
+    /// The description of the API, in the format of OpenAPI.
+    package static var description: [UInt8] { PackageResources.openapi_json }
 
     private func answer(_ request: HTTPRequest) async throws -> HTTPResponse {
         let parts = request.path.split(separator: "/", maxSplits: 2).map(String.init)
@@ -249,11 +252,11 @@ package struct ConsoleSite: Sendable {
 }
 
 /// The reason why a request to the console failed.
-struct ConsoleProblem: Error {
-    var status: HTTPResponseStatus
-    var reason: String
+package struct ConsoleProblem: Error {
+    package var status: HTTPResponseStatus
+    package var reason: String
 
-    init(_ status: HTTPResponseStatus, _ reason: String) {
+    package init(_ status: HTTPResponseStatus, _ reason: String) {
         self.status = status
         self.reason = reason
     }
@@ -265,9 +268,9 @@ struct ConsoleProblem: Error {
 package struct ConsoleQuery: Sendable {
     var time: CaptureTime?
     /// The part of a name to search for; empty for all.
-    var text: String
-    var after: String?
-    var limit = 100
+    package var text: String
+    package var after: String?
+    package var limit = 100
     /// The number of counters that are wanted; nil for all.
     private var top: Int?
 

@@ -1,7 +1,6 @@
-import AgentOperations
-import BINAnalysis
+package import BINAnalysis
 package import BINCapture
-import BINFormats
+package import BINFormats
 
 /// A period in which a live cluster had warnings or critical findings.
 package struct Incident: Sendable {
@@ -10,7 +9,11 @@ package struct Incident: Sendable {
     fileprivate var severity: Finding.Severity
     fileprivate var summary: String
 
-    var json: JSONValue {
+    package init(start: CaptureTime, end: CaptureTime, severity: Finding.Severity, summary: String) {
+        (self.start, self.end, self.severity, self.summary) = (start, end, severity, summary)
+    }
+
+    package var json: JSONValue {
         [
             "from": .seconds(start), "to": .seconds(end), "severity": .string(severity.rawValue),
             "summary": .string(summary),
@@ -19,23 +22,13 @@ package struct Incident: Sendable {
 }
 
 extension [Incident] {
-    /// Returns the incidents that the history of an agent shows.
-    init(_ entries: [HistoryEntry]) {
-        self = []
-        for entry in entries where entry.kind == .finding {
-            guard let severity = entry.severity.flatMap(Finding.Severity.init) else { continue }
-            let (start, end) = (CaptureTime(unixSeconds: entry.from), CaptureTime(unixSeconds: entry.to))
-            note(Incident(start: start, end: end, severity: severity, summary: entry.summary))
-        }
-    }
-
     mutating func note(_ findings: [Finding], at time: CaptureTime) {
         guard let worst = findings.max(by: { $0.severity < $1.severity }) else { return }
         note(Incident(start: time, end: time, severity: worst.severity, summary: worst.summary))
     }
 
     /// Begins or extends an incident. Keeps only the latest 200.
-    private mutating func note(_ new: Incident) {
+    package mutating func note(_ new: Incident) {
         guard new.severity > .notice else { return }
         guard let last, new.start.seconds(since: last.end) < 10 else {
             if count >= 200 { removeFirst() }

@@ -4,8 +4,7 @@ import BINFormats
 import BINMember
 import BINMessages
 import BINNode
-import BINQuestions
-import BINReports
+package import BINQuestions
 import BINSources
 import BINWeb
 import BINWire
@@ -13,7 +12,7 @@ import ClusterProtocol
 import Scheduling
 
 /// The present records of a ``LiveConsole``.
-protocol LiveRecords: Sendable {
+package protocol LiveRecords: Sendable {
     var latest: ClusterData { get }
     /// Why they may be wrong, as a phrase after "because"; nil if they are current.
     var staleness: String? { get }
@@ -21,14 +20,16 @@ protocol LiveRecords: Sendable {
 }
 
 /// Tells how far a long reading has come.
-final class ReadingProgress: Sendable {
+package final class ReadingProgress: Sendable {
     private let latest = SharedValue<String?>(nil)
+
+    package init() {}
 
     /// A phrase such as `96 MB after 12 s`; nil unless a reading has taken some seconds.
     var text: String? { latest.act { $0 } }
 
     /// Runs a reading, and reports the progress of a long one that stale records wait for.
-    func watch<Result>(
+    package func watch<Result>(
         of records: any LiveRecords, _ report: @escaping @Sendable (DiagnosisReport) -> Void,
         _ reading: () async throws -> Result
     ) async rethrows -> Result {
@@ -42,7 +43,7 @@ final class ReadingProgress: Sendable {
 
 /// A live cluster for the console, observed by a ``ClusterDoctor``.
 package final class LiveConsole: ConsoleModel {
-    let doctor: ClusterDoctor
+    package let doctor: ClusterDoctor
     private let records: any LiveRecords
     private let past: ConsolePast
     private let isUnattended: Bool
@@ -50,7 +51,8 @@ package final class LiveConsole: ConsoleModel {
     private let pastIncidents = SharedValue<[Incident]>([])
 
     /// - Parameter isUnattended: whether the console runs for good. It then reports less.
-    init(of doctor: ClusterDoctor, _ records: any LiveRecords, _ past: ConsolePast, isUnattended: Bool = false) {
+    package init(of doctor: ClusterDoctor, _ records: any LiveRecords, _ past: ConsolePast, isUnattended: Bool = false)
+    {
         self.doctor = doctor
         self.records = records
         self.past = past
@@ -61,7 +63,7 @@ package final class LiveConsole: ConsoleModel {
     /// - Parameters:
     ///   - complete: adds to each picture what other hosts know.
     ///   - report: receives findings that appear or end, and what cannot be observed.
-    func jobs(
+    package func jobs(
         completing complete: @escaping @Sendable (inout ClusterPicture, ObservedCluster) -> Void = { _, _ in },
         report: @escaping @Sendable (DiagnosisReport) -> Void
     ) -> [Job] {

@@ -1,16 +1,14 @@
-import AgentOperations
 import BINFailover
 import BINGossip
 import BINMessages
 package import BINNode
 package import BINProvisioning
-import BINReports
 package import BINWeb
 import BINWire
 import ClusterProtocol
 import LibC
 package import Logging
-import ServiceLifecycle
+package import ServiceLifecycle
 
 /// The settings of a failover node or a witness, from which its part is assembled.
 package struct FailoverService: Sendable {
@@ -30,7 +28,7 @@ package struct FailoverService: Sendable {
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
     package var logger = Logger(label: "bin.failover")
     /// The orders of operators, which only agents have.
-    var planner: Planner?
+    package var orders: (any FailoverOrders)?
 
     package init(node: Int32) { self.node = node }
 
@@ -77,7 +75,7 @@ package struct FailoverService: Sendable {
     }
 
     /// Tells the other nodes of a plan, and the operator of its weaknesses.
-    func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
+    package func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
         try await gossip.set(FailoverSite.planKey, to: Array(plan.summary.utf8.prefix(2000)))
         if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }
     }
@@ -100,7 +98,7 @@ package struct FailoverService: Sendable {
 
     /// Returns a failover node, and appends the services that it needs in the order in which they must start.
     /// - Parameter running: the member that the server obeys, if another part runs it.
-    func assemble(
+    package func assemble(
         _ plan: FailoverPlan, at path: String, _ server: FailoverPlan.Server, _ gossip: GossipNode,
         through running: ClusterNode? = nil, _ output: any EventOutput, into services: inout [any Service]
     ) throws -> FailoverNode {
@@ -117,10 +115,10 @@ package struct FailoverService: Sendable {
         if plan.check != nil { configuration.check = { await commands.check() } }
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
-        if let planner {
-            configuration.isPaused = { planner.isPaused }
-            configuration.isAlone = { [node] in planner.order(for: .alone(node)) != nil }
-            configuration.endAlone = { [node] in planner.revoke(.alone(node)) }
+        if let orders {
+            configuration.isPaused = { orders.isPaused }
+            configuration.isAlone = { [node] in orders.isAlone(node) }
+            configuration.endAlone = { [node] in orders.endAlone(node) }
         }
         configuration.orderFile = stateFile(plan, at: path, own).map { $0 + ".orders" }
         configuration.trunkFile = stateFile(plan, at: path, own).map { $0 + ".trunks" }
@@ -151,7 +149,7 @@ package struct FailoverService: Sendable {
     }
 
     /// Returns the configuration of the member that the servers obey.
-    func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
+    package func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
         var member = MemberConfiguration(
             cluster: plan.cluster, node: server.member, url: server.memberURL, release: plan.release ?? .newest)
         member.becomeHarmless()
@@ -171,7 +169,7 @@ package struct FailoverService: Sendable {
         return member
     }
 
-    func gossip(_ plan: FailoverPlan, _ own: FailoverPlan.Node) throws -> GossipNode.Configuration {
+    package func gossip(_ plan: FailoverPlan, _ own: FailoverPlan.Node) throws -> GossipNode.Configuration {
         var configuration = GossipNode.Configuration(member: gossipMember(plan, own))
         configuration.memory = memoryFile(plan, own)
         try prepareGossip(&configuration)

@@ -3,7 +3,7 @@ import BINFormats
 import BINManagement
 package import BINMessages
 package import BINProvisioning
-import BINReports
+import BINWeb
 import BINWire
 import LibC
 import Scheduling
@@ -70,7 +70,7 @@ package struct PlanCommands: Sendable {
     }
 
     /// Ends the work of all tags at the same time, after the process that did it has ended.
-    func endAll() async {
+    package func endAll() async {
         // The voters keep their promises for a tenth of a lease longer than the owner relies on them (GS-33).
         let rest = min(LeaseNote()?.rest ?? .zero, plan.lease)
         let leaseEnd = TimePoint.now + (rest > .zero ? rest + plan.lease / 10 : .zero)

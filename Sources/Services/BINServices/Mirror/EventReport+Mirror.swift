@@ -1,8 +1,8 @@
 import BINFormats
 import BINMirror
 import BINReplica
-import BINReports
 import BINStore
+import BINWeb
 import BINWire
 
 extension EventReport {

@@ -3,7 +3,6 @@ package import BINMessages
 import BINMirror
 package import BINProvisioning
 import BINReplica
-import BINReports
 package import BINSources
 package import BINStore
 package import BINWeb
@@ -26,9 +25,9 @@ package struct MirrorService: Sendable {
     /// The follower, which a member must serve for a restore.
     package let follower: LiveFollower
     /// Whether the numbers of records are reported each second in which they change.
-    var reportsProgress = true
+    package var reportsProgress = true
     /// What the operator can do if the servers have lost most of the stored contacts.
-    var remedyForLoss = "start 'opensips-bin mirror' again with --restore or --replace"
+    package var remedyForLoss = "start 'opensips-bin mirror' again with --restore or --replace"
     private let start: Start
     /// Whether another part keeps the follower up to date.
     private var sharesFollower = false
@@ -47,7 +46,7 @@ package struct MirrorService: Sendable {
     }
 
     /// Creates the mirror of a follower that another part keeps up to date.
-    init(of follower: LiveFollower) {
+    package init(of follower: LiveFollower) {
         self.follower = follower
         start = .sweep
         sharesFollower = true
@@ -88,14 +87,16 @@ package struct MirrorService: Sendable {
     }
 
     /// Returns why the store may be stale; nil if it is current.
-    @Sendable func problem() -> String? {
+    @Sendable package func problem() -> String? {
         if sharesFollower, mirror == nil { return "the store is not open" }
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
         return mirror.problem(remedyForLoss: remedyForLoss)?.sentence
     }
 
     /// Why the store cannot be kept current, even if the cluster works; nil without such a reason.
-    var failure: String? { mirror?.problem(remedyForLoss: remedyForLoss).flatMap { $0.isFailure ? $0.sentence : nil } }
+    package var failure: String? {
+        mirror?.problem(remedyForLoss: remedyForLoss).flatMap { $0.isFailure ? $0.sentence : nil }
+    }
 
     private func report(to output: any EventOutput) async throws {
         let metrics = MirrorMetrics()

@@ -1,5 +1,5 @@
 import BINFormats
-import BINReports
+import BINWeb
 import Metrics
 import Scheduling
 import ServiceLifecycle

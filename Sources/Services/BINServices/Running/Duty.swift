@@ -5,7 +5,7 @@ import ServiceLifecycle
 /// A service that opens a resource, and uses it. After a failure of either step, it reports the reason and begins again.
 ///
 /// It ends only at a shutdown, or if `use` returns.
-struct Duty<Resource: Sendable>: Service {
+package struct Duty<Resource: Sendable>: Service {
     private let key: FailingDuties.Key
     private let failing: FailingDuties
     private let open: @Sendable () async throws -> Resource
@@ -21,7 +21,7 @@ struct Duty<Resource: Sendable>: Service {
     ///   - instance: tells the duties with one name apart.
     ///   - open: a shutdown cancels it.
     ///   - use: sees a shutdown as any service does.
-    init(
+    package init(
         _ name: DutyName, instance: Int = 0, in failing: FailingDuties,
         open: @escaping @Sendable () async throws -> Resource,
         use: @escaping @Sendable (Resource) async throws -> Void
@@ -33,14 +33,14 @@ struct Duty<Resource: Sendable>: Service {
     }
 
     /// Returns the duty with a first attempt that the caller has made.
-    func after(_ attempt: Result<Resource, any Error>) -> Duty {
+    package func after(_ attempt: Result<Resource, any Error>) -> Duty {
         early.act { $0 = attempt }
         return self
     }
 
     /// Makes the first attempt now, for a resource that must be ready when the process says that it has started.
     /// - Parameter isFinal: returns whether an error shows an invalid configuration. It is then thrown.
-    func tried(isFinal: (any Error) -> Bool = { _ in false }) async throws -> Duty {
+    package func tried(isFinal: (any Error) -> Bool = { _ in false }) async throws -> Duty {
         do { return after(.success(try await open())) } catch  where !isFinal(error) { return after(.failure(error)) }
     }
 

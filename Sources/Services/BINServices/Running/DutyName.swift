@@ -1,18 +1,18 @@
 /// A ``Duty`` of an agent, named after the resource that it opens.
-enum DutyName: Hashable, Sendable {
+package enum DutyName: Hashable, Sendable {
     case server, capture, gossip, failover, healingLog, mirror, scriptState, files, runtimeFolder, http
 
     /// The longest time between two attempts. It is shorter for the duties without which a tag gets no owner.
     var longestPause: Duration { [.server, .gossip, .failover].contains(self) ? .seconds(2) : .seconds(5) }
 
     /// The words about a failure.
-    struct Texts {
+    package struct Texts {
         /// The name of the step in `agent check`.
-        let step: String
+        package let step: String
         /// The work of the duty, as a phrase after "the agent cannot".
-        let work: String
-        let effect: String
-        let remedy: String
+        package let work: String
+        package let effect: String
+        package let remedy: String
         /// The beginning of the line in the log.
         var complaint: String
         var recovery: String
@@ -27,7 +27,7 @@ enum DutyName: Hashable, Sendable {
         }
     }
 
-    var texts: Texts {
+    package var texts: Texts {
         let freePort = "End the program that has the port, or give this host the address."
         switch self {
         case .server:

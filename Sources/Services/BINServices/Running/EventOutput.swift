@@ -1,4 +1,4 @@
-package import BINReports
+package import BINWeb
 
 /// The place where a service reports what happens.
 package protocol EventOutput: Sendable {

@@ -1,32 +1,34 @@
 import BINMember
-import Scheduling
+package import Scheduling
 
 /// The duties of an agent that fail at present, each with its reason. It tells the operator of each change.
-final class FailingDuties: Sendable {
-    struct Key: Hashable, Sendable {
-        let name: DutyName
-        var instance = 0
+package final class FailingDuties: Sendable {
+    package struct Key: Hashable, Sendable {
+        package let name: DutyName
+        let instance: Int
+
+        package init(name: DutyName, instance: Int = 0) { (self.name, self.instance) = (name, instance) }
     }
 
-    struct Entry: Sendable {
-        let key: Key
-        let reason: String
-        let since: TimePoint
+    package struct Entry: Sendable {
+        package let key: Key
+        package let reason: String
+        package let since: TimePoint
     }
 
     private let entries = SharedValue<[Entry]>([])
     private let complain: @Sendable (String) -> Void
 
-    init(complain: @escaping @Sendable (String) -> Void) { self.complain = complain }
+    package init(complain: @escaping @Sendable (String) -> Void) { self.complain = complain }
 
     /// The failures, in the order in which they began.
-    var all: [Entry] { entries.act { $0 } }
+    package var all: [Entry] { entries.act { $0 } }
 
-    func reason(of name: DutyName) -> String? { all.first { $0.key.name == name }?.reason }
+    package func reason(of name: DutyName) -> String? { all.first { $0.key.name == name }?.reason }
 
     /// Returns whether the failure begins with this call.
     @discardableResult
-    func note(_ reason: String, of key: Key) -> Bool {
+    package func note(_ reason: String, of key: Key) -> Bool {
         let former: Entry? = entries.act { entries in
             guard let index = entries.firstIndex(where: { $0.key == key }) else {
                 entries.append(Entry(key: key, reason: reason, since: .now))
@@ -40,7 +42,7 @@ final class FailingDuties: Sendable {
         return former == nil
     }
 
-    func noteWorking(_ key: Key) { if forget(key) { complain(key.name.texts.recovery) } }
+    package func noteWorking(_ key: Key) { if forget(key) { complain(key.name.texts.recovery) } }
 
     /// Returns whether the duty was failing.
     @discardableResult

@@ -3,12 +3,12 @@ import LibC
 import Scheduling
 
 /// Tells whether a path still names the same file or folder. Writes to an open file succeed even after it is deleted.
-struct FileIdentity: Equatable, Sendable {
+package struct FileIdentity: Equatable, Sendable {
     private let path: String
     private let numbers: [UInt64]
 
     /// This blocks.
-    init(_ path: String) {
+    package init(_ path: String) {
         var status = stat()
         self.path = path
         numbers =
@@ -17,7 +17,7 @@ struct FileIdentity: Equatable, Sendable {
     }
 
     /// Waits until the path names another file, or none, and throws an error that says so.
-    func watch() async throws {
+    package func watch() async throws {
         repeat { try await Task.wait(for: .seconds(5)) } while await BlockingWork.run({ _ in Self(path) }) == self
         throw ServiceFailure(description: "\(path) was removed or replaced")
     }

@@ -1,12 +1,12 @@
 import BINWire
-import LibC
+package import LibC
 
 /// Something that only one process can have. It is free again when the value is released, or the process ends.
-final class ProcessLock: Sendable {
+package final class ProcessLock: Sendable {
     private let descriptor: CInt
 
     /// Locks a folder. This needs neither room nor the right to write. Returns nil if another process has the lock.
-    init?(folder: String) throws(SystemError) {
+    package init?(folder: String) throws(SystemError) {
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .last }
         // A file system without locks must not keep the folder from being used.
@@ -20,7 +20,7 @@ final class ProcessLock: Sendable {
     /// Locks a name among the processes that share the ports of this one. Returns nil if another process has the lock.
     ///
     /// The lock is a Unix socket in the abstract namespace of Linux, on which nothing listens.
-    init?(name: String) throws(SystemError) {
+    package init?(name: String) throws(SystemError) {
         let descriptor = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | O_CLOEXEC, 0)
         guard descriptor >= 0 else { throw .last }
         var address = sockaddr_un()

@@ -1,7 +1,7 @@
 import BINTransport
 package import BINWeb
-import Scheduling
-import ServiceLifecycle
+package import Scheduling
+package import ServiceLifecycle
 
 /// One thing that a process does for as long as it runs. A ``ServiceRunner`` runs any number of parts together.
 package struct ServicePart: Sendable {
@@ -9,31 +9,40 @@ package struct ServicePart: Sendable {
     package typealias Action = @Sendable () async -> Void
 
     /// The services, in the order in which they start. They stop in the opposite order.
-    var services: [any Service]
+    package var services: [any Service]
     /// Answers HTTP requests. Returns status 404 or 405 for the paths of other parts.
     package var site: Site?
     /// The number of HTTP connections that the part needs, also from one address; nil for the usual limits.
     var connections: Int?
     /// The actions for SIGHUP.
-    package var reloads: [Action] = []
+    package var reloads: [Action]
     /// Returns if the part works, and hangs if it hangs.
-    var check: Action = {}
+    var check: Action
     /// The time after which systemd must end a process that hangs; nil for that of the unit.
     var watchdog: Duration?
     /// Gets the failures of the HTTP port, which is then a ``Duty``; nil if such a failure ends the process.
     var failing: FailingDuties?
     /// Called after all services have ended.
-    var end: @Sendable () -> Void = {}
+    var end: @Sendable () -> Void
+
+    package init(
+        services: [any Service], site: Site? = nil, connections: Int? = nil, reloads: [Action] = [],
+        check: @escaping Action = {}, watchdog: Duration? = nil, failing: FailingDuties? = nil,
+        end: @escaping @Sendable () -> Void = {}
+    ) {
+        (self.services, self.site, self.connections, self.reloads) = (services, site, connections, reloads)
+        (self.check, self.watchdog, self.failing, self.end) = (check, watchdog, failing, end)
+    }
 }
 
 /// A service that is cancelled when its turn to stop comes. If it ends before, the process ends.
-struct Job: Service {
+package struct Job: Service {
     private let body: @Sendable () async throws -> Void
 
-    init(_ body: @escaping @Sendable () async throws -> Void) { self.body = body }
+    package init(_ body: @escaping @Sendable () async throws -> Void) { self.body = body }
 
     /// Returns a service that does not end the process when its work is done.
-    static func once(_ body: @escaping @Sendable () async throws -> Void) -> Job {
+    package static func once(_ body: @escaping @Sendable () async throws -> Void) -> Job {
         Job {
             try await body()
             while true { try await Task.wait(for: .seconds(3600)) }
@@ -50,7 +59,7 @@ struct Job: Service {
         }
     }
 
-    func run() async throws {
+    package func run() async throws {
         try await cancelWhenGracefulShutdown {
             do { try await body() } catch  where Task.isCancelled {}
         }
@@ -58,11 +67,17 @@ struct Job: Service {
 }
 
 /// A service that waits for something, and then runs others. A shutdown cancels the wait, but lets the others stop in turn.
-struct Stages<Value: Sendable>: Service {
+package struct Stages<Value: Sendable>: Service {
     let wait: @Sendable () async throws -> Value
     let then: @Sendable (Value) async throws -> Void
 
-    func run() async throws {
+    package init(
+        wait: @escaping @Sendable () async throws -> Value, then: @escaping @Sendable (Value) async throws -> Void
+    ) {
+        (self.wait, self.then) = (wait, then)
+    }
+
+    package func run() async throws {
         // `cancelWhenGracefulShutdown` returns only after a task of the concurrency pool has run, for which virtual time does not wait.
         let shutdown = Published(false)
         let value: Value? = try await withGracefulShutdownHandler {
@@ -85,20 +100,26 @@ struct Stages<Value: Sendable>: Service {
 }
 
 /// Runs a service with another runtime, such as an `EventThread`.
-struct Hosted: Service {
+package struct Hosted: Service {
     let runtime: any Runtime
     let service: any Service
 
-    func run() async throws { try await runtime.run { try await service.run() } }
+    package init(runtime: any Runtime, service: any Service) { (self.runtime, self.service) = (runtime, service) }
+
+    package func run() async throws { try await runtime.run { try await service.run() } }
 }
 
 extension Runtime {
-    func hosting(_ services: [any Service]) -> [any Service] { services.map { Hosted(runtime: self, service: $0) } }
+    package func hosting(_ services: [any Service]) -> [any Service] {
+        services.map { Hosted(runtime: self, service: $0) }
+    }
 }
 
 /// The reason why a service cannot run, as a sentence.
 package struct ServiceFailure: Error, CustomStringConvertible {
     package let description: String
+
+    package init(description: String) { self.description = description }
 }
 
 /// Gives the failure of a socket a sentence that says what was tried.

@@ -1,20 +1,20 @@
 import BINMember
 import BINTransport
 package import BINWeb
-import BINWire
+package import BINWire
 import LibC
 package import Logging
 import Metrics
 import NIOCore
 import NIOHTTP1
-import ServiceLifecycle
-import UnixSignals
+package import ServiceLifecycle
+package import UnixSignals
 
 /// Runs parts in one process: it has the signals, the notices to systemd, the metrics and the HTTP port of all of them.
 package struct ServiceRunner: Sendable {
     package let metrics: PrometheusRegistry
     private let http: HTTPListener.Configuration?
-    let logger: Logger
+    package let logger: Logger
     private let complain: @Sendable (String) -> Void
 
     /// The registry of this process. Metrics that are created before its first use are lost.
@@ -57,10 +57,10 @@ package struct ServiceRunner: Sendable {
     }
 
     /// The address of the HTTP port; nil for none.
-    var address: HostAndPort? { http?.address }
+    package var address: HostAndPort? { http?.address }
 
     /// Runs services until one of them ends. A part can call this for services that it creates late.
-    static func run(_ services: [any Service], logger: Logger, until signals: [UnixSignal] = []) async throws {
+    package static func run(_ services: [any Service], logger: Logger, until signals: [UnixSignal] = []) async throws {
         let (ends, ended) = AsyncStream<Void>.makeStream()
         var services: [any Service] = services.map { InTurn(service: $0, ended: ended) }
         services.append(Job { for await _ in ends { return } })

@@ -2,9 +2,9 @@ import BINGossip
 import BINManagement
 import BINMember
 import BINMessages
-import BINNode
-import BINProvisioning
-import BINWire
+package import BINNode
+package import BINProvisioning
+package import BINWire
 import ManagementProtocol
 import Metrics
 import Scheduling
@@ -13,7 +13,7 @@ import ServiceLifecycle
 /// Connects the routing script of a server to the shared state (Spec/extensions/script-state.md).
 ///
 /// The script reads a cache that this service fills, and writes by events, so it never waits for this process.
-final class ScriptState: Service {
+package final class ScriptState: Service {
     struct State {
         /// The values about nodes and tags, and the keys of users. The first ones end soonest after this process.
         var facts = CacheFeed(lifetime: 6)
@@ -38,7 +38,7 @@ final class ScriptState: Service {
 
     static let timeout = Duration.seconds(2)
 
-    init(
+    package init(
         _ settings: StateSettings, _ gossip: GossipNode, _ client: ManagementClient, address: HostAndPort?,
         _ output: any EventOutput
     ) {
@@ -48,7 +48,7 @@ final class ScriptState: Service {
     }
 
     /// Why the script cannot use the shared state, as a phrase after "because"; nil if it can.
-    var problem: String? { state.act { $0.obstacles.reading ?? $0.obstacles.writing } }
+    package var problem: String? { state.act { $0.obstacles.reading ?? $0.obstacles.writing } }
 
     func run() async throws {
         let (events, streams) = (gossip.events(), [gossip.stateChanges(), gossip.changesOfTables()])

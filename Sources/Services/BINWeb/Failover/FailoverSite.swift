@@ -49,15 +49,15 @@ public struct FailoverSite: Sendable {
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
         if request.method != .GET, let refusal = access.refusal(of: request) { return refusal }
         switch (request.method, request.path) {
-        case (.GET, "/failover"): return .json(await review().summary.text)
+        case (.GET, FailoverRoute.status): return .json(await review().summary.text)
         case (.GET, "/metrics"):
             await measure()
             return .metrics(metrics)
         case (.GET, "/healthz"):
             let problem = await statuses().lazy.flatMap { $0.ownProblems + $0.problems }.first
             return problem.map { .text(.serviceUnavailable, $0) } ?? .text(.ok, "ok")
-        case (.PUT, _) where request.path.hasPrefix("/tags/"):
-            let (name, cluster) = subject(of: request.path.dropFirst("/tags/".count))
+        case (.PUT, _) where request.path.hasPrefix(FailoverRoute.tags):
+            let (name, cluster) = subject(of: request.path.dropFirst(FailoverRoute.tags.count))
             let tag = WireName(name)
             let found = await clusters(cluster) { $0.name == tag }
             guard let flag = found.first?.flag else { return .text(.notFound, "there is no tag \(tag)") }
@@ -71,9 +71,9 @@ public struct FailoverSite: Sendable {
                 return .text(.conflict, reason)
             }
             return await order(.move(tag, to: target), in: found.map(\.cluster))
-        case (.PUT, _) where request.path.hasPrefix("/drained/"),
-            (.DELETE, _) where request.path.hasPrefix("/drained/"):
-            let (name, cluster) = subject(of: request.path.dropFirst("/drained/".count))
+        case (.PUT, _) where request.path.hasPrefix(FailoverRoute.drained),
+            (.DELETE, _) where request.path.hasPrefix(FailoverRoute.drained):
+            let (name, cluster) = subject(of: request.path.dropFirst(FailoverRoute.drained.count))
             let id = Int32(name) ?? 0
             let found = await clusters(cluster) { $0.preferred.contains(id) }
             guard !found.isEmpty else { return .text(.notFound, "there is no server \(name)") }

@@ -3,7 +3,6 @@ import BINFormats
 import BINGossip
 import BINMessages
 import BINNode
-import BINReports
 import Metrics
 
 /// The tags and nodes of one cluster, as a failover node sees them now.

@@ -76,7 +76,7 @@ final class MemberProcess {
 
     /// Returns the members that are alive or suspected in the view of this member; nil if this member does not answer.
     func present() async -> Set<Int>? {
-        guard let members = await object("/members")?["members"]?.array else { return nil }
+        guard let members = await object(GossipRoute.members)?["members"]?.array else { return nil }
         return Set(
             members.filter { ["alive", "suspected"].contains($0["status"]?.string) }
                 .compactMap { $0["node"]?.integer.map { Int($0) } })
@@ -84,7 +84,7 @@ final class MemberProcess {
 
     /// Returns the owner of each flag in the view of this member; nil if this member does not answer.
     func owners() async -> [String: Int]? {
-        guard let flags = await object("/owners")?["flags"]?.array else { return nil }
+        guard let flags = await object(GossipRoute.owners)?["flags"]?.array else { return nil }
         var owners: [String: Int] = [:]
         for flag in flags { owners[flag["flag"]?.string ?? ""] = flag["owner"]?.integer.map { Int($0) } }
         return owners

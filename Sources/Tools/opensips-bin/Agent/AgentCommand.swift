@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINProvisioning
 import BINServices
@@ -76,7 +77,7 @@ struct AgentRunCommand: AsyncParsableCommand {
         let runner = options.log.runner(
             at: settings.http ?? AgentSettings.defaultHTTP, options.certificates, hasToken: service.access.protectsReads
         )
-        let part = try await service.part(in: runner, EventPrinter(isJSON: json)) {
+        let part = try await AgentAssembly.part(service, in: runner, EventPrinter(isJSON: json)) {
             $0.print(json: json)
         }
         async let _ = trimHeap()

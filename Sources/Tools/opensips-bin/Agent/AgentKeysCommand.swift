@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINGossip
 import BINProvisioning
@@ -74,7 +75,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
     }
 
     private func list() async throws {
-        let nodes = try await agent.client().object(.GET, "/v1/keys")["nodes"]?.array ?? []
+        let nodes = try await agent.client().object(.listKeys)["nodes"]?.array ?? []
         printTable(nodes, ["node", "agent", "encrypts with", "also accepts"], json: json) { node in
             let keys = (node["keys"]?.array ?? []).compactMap(\.string)
             return [

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINGossip
 import BINHealing

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINCapture
 import BINFormats
 import BINHTTPClient
@@ -52,7 +53,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let query = [("limit", "\(limit)"), ("aor", aor), ("callid", callID)]
-        let object = try await agent.client().object(.GET, "/v1/repairs", query)
+        let object = try await agent.client().object(.listRepairs, query)
         let lists = held ? ["held"] : left ? ["left"] : json ? ["repairs"] : ["repairs", "left"]
         let lines = lists.flatMap { object[$0]?.array ?? [] }
         printTable(lines, ["time", "action", "reason", "origin", "kind", "record", "why"], json: json) { line in
@@ -103,7 +104,7 @@ struct AgentResumeCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        _ = try await agent.client().answer(.POST, "/v1/repairs/resume")
+        _ = try await agent.client().answer(.resumeRepairs)
         Terminal.complain("the repairs go on, with any number of removals for ten minutes")
     }
 }
@@ -124,7 +125,7 @@ struct AgentForgetCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        let answer = try await agent.client().object(.POST, "/v1/repairs/forget", within: .seconds(30))
+        let answer = try await agent.client().object(.forgetRecords, within: .seconds(30))
         let unreached = answer["unreached"]?.array ?? []
         guard unreached.isEmpty else {
             throw CommandFailure(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINProvisioning
 import BINServices
@@ -96,7 +97,7 @@ struct AgentNotifyCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        do { _ = try await agent.client().answer(.POST, "/v1/notify", within: .seconds(310)) } catch let failure
+        do { _ = try await agent.client().answer(.testNotification, within: .seconds(310)) } catch let failure
             as AgentCall.Refusal where failure.status == .conflict
         {
             throw CommandFailure("the test has failed: \(failure); the journal of the agent has any output")
@@ -124,7 +125,7 @@ struct AgentReportCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        let text = try await agent.client().object(.GET, "/v1/report", within: .seconds(60)).readable()
+        let text = try await agent.client().object(.getReport, within: .seconds(60)).readable()
         guard let file, file != "-" else { return Terminal.write(text) }
         do { try WholeFile(file).replace(with: Array(text.utf8)) } catch {
             throw CommandFailure("cannot write \(file): \(error)")

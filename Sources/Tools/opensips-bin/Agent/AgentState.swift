@@ -4,7 +4,6 @@ import BINHTTPClient
 import BINWeb
 import BINWire
 import ManagementProtocol
-import NIOHTTP1
 
 /// No agent runs at an address. Commands with another source then fall back to it silently.
 struct NoAgent: Error, CustomStringConvertible {
@@ -32,30 +31,17 @@ struct AgentState: Sendable {
     let takeovers: [JSONValue]
 
     init(from call: HTTPCall) async throws {
-        func get(_ name: String) async throws -> JSONValue {
-            let answer: (status: HTTPResponseStatus, body: [UInt8])
-            do { answer = try await call.ask(.GET, "/v1/\(name)") } catch { throw NoAgent.failure(error, at: call) }
-            guard answer.status != .unauthorized else {
-                throw CommandFailure(
-                    "the agent at http://\(call.server) needs its token: "
-                        + "run this with sudo, or name its file as 'token-file' below 'agent' in the configuration file"
-                )
-            }
-            guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),
-                name != "nodes" || object["view"]?["others"] != nil
-            else { throw NoAgent(description: "the program at http://\(call.server) is not an agent") }
-            return object
-        }
         self.call = call
-        cluster = try await get("nodes")
+        let client = AgentCall(call: call)
+        cluster = try await client.list("nodes")
         view = cluster["view"] ?? .null
-        let diagnosis = try await get("findings")
+        let diagnosis = try await client.list("findings")
         findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
         silenced = (diagnosis["silenced"]?.array ?? []).compactMap(SilencedFinding.init(json:))
         blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
         verdict = Verdict(json: diagnosis["ledger"])
         takeovers = diagnosis["takeovers"]?.array ?? []
-        counts = try await get("counts")["nodes"]?.array ?? []
+        counts = try await client.list("counts")["nodes"]?.array ?? []
     }
 
     func list(_ name: String) -> [JSONValue] { cluster[name]?.array ?? [] }

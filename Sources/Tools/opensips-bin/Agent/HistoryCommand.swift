@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINAnalysis
 import BINCapture
 import BINFormats
@@ -60,7 +61,7 @@ struct HistoryCommand: AsyncParsableCommand {
         let query = [
             ("since", try seconds(since, of: "--since")), ("until", try until.map { try seconds($0, of: "--until") }),
         ]
-        let answer = try await agent.client().object(.GET, "/v1/history", query, within: .seconds(60))
+        let answer = try await agent.client().object(.getHistory, query, within: .seconds(60))
         let entries = (answer["entries"]?.array ?? []).compactMap(HistoryEntry.init)
         var printer = ResultPrinter(
             ["from", "lasted", "kind", "rule", "seen by", "event"], details: ["seen by", "rule"], json: json)

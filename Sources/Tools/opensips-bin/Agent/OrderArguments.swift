@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINAnalysis
 import BINCapture
 import BINFormats
@@ -36,10 +37,9 @@ struct OrderArguments: ParsableArguments {
 extension AgentCall {
     /// Gives an order, or ends it, and returns the order that is active afterwards. Throws an error if the agent
     /// cannot save the change.
-    /// - Parameter subject: the end of its path, such as `drain/2`.
     @discardableResult
-    func order(_ method: HTTPMethod, _ subject: String, _ query: Query) async throws -> PlannedWork.Order? {
-        let answer = try await object(method, "/v1/planned/\(subject)", query)
+    func order(_ route: AgentRoute, of argument: String = "", _ query: Query) async throws -> PlannedWork.Order? {
+        let answer = try await object(route, of: argument, query)
         let unconfirmed = (answer["unconfirmed"]?.array ?? []).map(\.text)
         if !unconfirmed.isEmpty {
             Terminal.complain(

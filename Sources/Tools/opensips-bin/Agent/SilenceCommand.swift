@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINHTTPClient
 import BINWire
@@ -40,7 +41,7 @@ struct SilenceCommand: AsyncParsableCommand {
 
     func run() async throws {
         let query = terms.query + [("node", node.map(String.init))]
-        let order = try await agent.client().order(end ? .DELETE : .PUT, "silence/\(RequestTarget.encode(rule))", query)
+        let order = try await agent.client().order(end ? .endSilence : .silence, of: rule, query)
         Terminal.complain(order?.sentence ?? "the silence has ended")
     }
 }

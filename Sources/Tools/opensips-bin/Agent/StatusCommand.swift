@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINAnalysis
 import BINFormats
 import BINWeb
@@ -35,7 +36,7 @@ struct StatusCommand: AsyncParsableCommand {
             state.findings.contains { $0.severity > .notice }
             ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
         // A witness, and an earlier agent, have no list of leases.
-        let leases = (try? await agent.client(isQuiet: true).object(.GET, "/v1/leases"))?["leases"]?.array ?? []
+        let leases = (try? await agent.client(isQuiet: true).object(.listLeases))?["leases"]?.array ?? []
         let upgrade = await upgrade(in: state, isHealthy: status == 0)
         let output = OutputBuffer()
         if json {
@@ -60,7 +61,7 @@ struct StatusCommand: AsyncParsableCommand {
         var releases: [Int32: String] = [:]
         for node in state.list("nodes") { if let id = node["id"]?.int32 { releases[id] = node.plain("releases") } }
         guard Set(releases.values).count > 1 else { return nil }
-        let repairs = try? await agent.client(isQuiet: true).object(.GET, "/v1/repairs", [("limit", "1")])
+        let repairs = try? await agent.client(isQuiet: true).object(.listRepairs, [("limit", "1")])
         return UpgradeProgress(releases: releases, isHealed: repairs?["mode"] == "on", isHealthy: isHealthy)
     }
 

@@ -3,10 +3,10 @@ import BINFormats
 import BINMessages
 import BINNode
 import BINReplica
-import BINReports
 import BINServices
 import BINSources
 import BINTransport
+import BINWeb
 import ClusterProtocol
 
 struct JoinCommand: Joining {

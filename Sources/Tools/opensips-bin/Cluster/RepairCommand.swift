@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINAnalysis
 import BINCapture
 import BINFormats

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINHTTPClient
 import BINHealing
@@ -91,6 +92,6 @@ struct RightServerArguments: ParsableArguments {
             ("node", node.map(String.init)), ("kind", aor == nil ? kind.map { "\($0)" } : "contact"), ("aor", aor),
             ("callid", callID), ("apply", "\(applies)"),
         ]
-        return try await AgentCall(call: agent.call).object(.POST, "/v1/repairs/plan", query, within: .seconds(600))
+        return try await AgentCall(call: agent.call).object(.planRepairs, query, within: .seconds(600))
     }
 }

@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINWire
 import ManagementProtocol
@@ -39,12 +40,12 @@ struct FailoverAloneCommand: AsyncParsableCommand {
 
     func run() async throws {
         let client = try agent.client()
-        let planned = try await client.object(.GET, "/v1/planned")
+        let planned = try await client.object(.listOrders)
         guard !end else { return try await endAll(in: planned, client) }
         guard let node = planned["node"]?.int32 else {
             throw CommandFailure("the agent does not know its server yet; 'opensips-bin agent check' says why")
         }
-        let order = try await client.order(.PUT, "alone/\(node)", terms.query)
+        let order = try await client.order(.ownAlone, of: "\(node)", terms.query)
         if let order {
             Terminal.complain(order.sentence)
             Terminal.complain("warning: \(Self.risk)")
@@ -54,14 +55,14 @@ struct FailoverAloneCommand: AsyncParsableCommand {
 
     private func endAll(in planned: JSONValue, _ client: AgentCall) async throws {
         let nodes = (planned["orders"]?.array ?? []).filter { $0["kind"] == "alone" }.map { $0.plain("node") }
-        for node in nodes { try await client.order(.DELETE, "alone/\(node)", []) }
+        for node in nodes { try await client.order(.endAlone, of: "\(node)", []) }
         Terminal.complain(nodes.isEmpty ? "no server owns its tags alone" : "each tag needs a majority again")
     }
 
     private func awaitTags(on node: Int32, _ client: AgentCall) async throws {
         let deadline = ContinuousClock.now + .seconds(15)
         while true {
-            let view = try await client.object(.GET, "/failover")
+            let view = try await client.object(.getFailover)
             let own = (view["tags"]?.array ?? []).filter { $0["preference"]?.array?.contains(.of(node)) == true }
             guard let idle = own.first(where: { $0["owner"] == .null || $0["activeOn"] == [] }) else { return }
             guard .now < deadline else {

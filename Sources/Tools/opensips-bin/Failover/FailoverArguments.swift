@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINHTTPClient
 import BINProvisioning
@@ -67,7 +68,7 @@ struct RunningFailoverArguments: ParsableArguments {
         let (agent, other) = (
             try arguments.client(), AgentCall(call: try HTTPCall(GossipClient.defaultAddress).authorized(by: tokenFile))
         )
-        for client in [agent, other] where (try? await client.object(.GET, "/failover"))?["tags"] != nil {
+        for client in [agent, other] where (try? await client.object(.getFailover))?["tags"] != nil {
             return client
         }
         return agent

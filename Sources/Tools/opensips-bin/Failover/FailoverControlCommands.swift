@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINCapture
 import BINFormats
 import BINHTTPClient
@@ -23,7 +24,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let status = try await GossipClient(running.find().call).object("/failover")
+        let status = try await GossipClient(running.find().call).object(AgentRoute.getFailover.target())
         let tags = status["tags"]?.array ?? []
         if json {
             for item in tags + (status["nodes"]?.array ?? []) { Terminal.write(item.text + "\n") }
@@ -83,6 +84,6 @@ struct FailoverMoveCommand: AsyncParsableCommand {
     @OptionGroup var running: RunningFailoverArguments
 
     func run() async throws {
-        try await GossipClient(running.find().call).change("/tags/\(RequestTarget.encode(tag))", to: "\(node)")
+        try await GossipClient(running.find().call).change(AgentRoute.moveTag.target(tag), to: "\(node)")
     }
 }

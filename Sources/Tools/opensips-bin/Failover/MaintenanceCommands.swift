@@ -1,5 +1,6 @@
 import AgentOperations
 import ArgumentParser
+import BINAgent
 import BINFormats
 import BINHTTPClient
 import BINWire
@@ -36,17 +37,17 @@ struct FailoverDrainCommand: AsyncParsableCommand {
     func run() async throws {
         let client = try await running.find()
         guard let id = try await client.plannedNode(node, needsAgent: terms.isGiven) else {
-            try await GossipClient(client.call).change("/drained/\(RequestTarget.encode(node ?? ""))", to: "")
+            try await GossipClient(client.call).change(AgentRoute.withdrawServer.target(node ?? ""), to: "")
             return await warnOfLastServer(client, node ?? "")
         }
         let isChecked = terms.isGiven && !force
-        let order = try await client.order(.PUT, "drain/\(id)", terms.query + [("force", isChecked ? nil : "true")])
+        let order = try await client.order(.drain, of: id, terms.query + [("force", isChecked ? nil : "true")])
         if isChecked { try await awaitTags(of: id, client) } else { await warnOfLastServer(client, id) }
         Terminal.complain(order?.sentence ?? "the drain has already ended")
     }
 
     private func warnOfLastServer(_ client: AgentCall, _ node: String) async {
-        guard let nodes = try? await client.object(.GET, "/failover")["nodes"]?.array else { return }
+        guard let nodes = try? await client.object(.getFailover)["nodes"]?.array else { return }
         if !nodes.contains(where: {
             $0["status"] == "alive" && $0["server"] == "ready" && $0["drained"] == .bool(false)
                 && $0.plain("node") != node
@@ -58,7 +59,7 @@ struct FailoverDrainCommand: AsyncParsableCommand {
     /// Waits until another server has each tag that the node could have.
     private func awaitTags(of node: String, _ client: AgentCall) async throws {
         let (id, deadline) = (JSONValue.number(node), ContinuousClock.now + .seconds(15))
-        while let tags = try? await client.object(.GET, "/failover")["tags"]?.array {
+        while let tags = try? await client.object(.getFailover)["tags"]?.array {
             let staying = tags.filter { tag in
                 let holders = tag["activeOn"]?.array ?? []
                 return tag["preference"]?.array?.contains(id) == true && (holders.isEmpty || holders.contains(id))
@@ -71,7 +72,7 @@ struct FailoverDrainCommand: AsyncParsableCommand {
             }
             try await Task.sleep(for: .milliseconds(100))
         }
-        let tags = try await client.object(.GET, "/v1/nodes")["tags"]?.array ?? []
+        let tags = try await client.list("nodes")["tags"]?.array ?? []
         let kept = tags.filter { $0["nodes"]?.array?.contains(id) == true }.map { $0.plain("name") }
         if !kept.isEmpty {
             Terminal.complain("warning: the agents move no tags, so node \(node) still has \(kept.listed)")
@@ -104,12 +105,12 @@ struct FailoverResumeCommand: AsyncParsableCommand {
     func run() async throws {
         let client = try await running.find()
         guard let id = try await client.plannedNode(node, needsAgent: false) else {
-            try await GossipClient(client.call).change("/drained/\(RequestTarget.encode(node ?? ""))", to: nil)
+            try await GossipClient(client.call).change(AgentRoute.returnServer.target(node ?? ""), to: nil)
             return
         }
         let before = try await client.orders
         // Servers try a failed link only once a minute, and sync afterwards.
-        try await client.end("drain/\(id)", isForced: force, within: .seconds(180))
+        try await client.end(.endDrain, of: id, isForced: force, within: .seconds(180))
         let after = try await client.orders
         Terminal.complain(before == after ? "node \(id) was not drained" : "the drain of node \(id) has ended")
         for order in after where order["kind"] != "silence" {
@@ -153,11 +154,11 @@ struct FailoverPauseCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard !end else {
-            try await agent.client().end("pause", isForced: force, within: .seconds(30))
+            try await agent.client().end(.endPause, isForced: force, within: .seconds(30))
             return Terminal.complain("the agents move the tags again")
         }
         if let order = try await agent.client().order(
-            .PUT, "pause", terms.query + [("needed", ifNeeded ? "true" : nil)])
+            .pause, terms.query + [("needed", ifNeeded ? "true" : nil)])
         {
             let reminder = order.until == nil ? ", and the agents warn of that after an hour" : ""
             Terminal.complain(
@@ -168,16 +169,18 @@ struct FailoverPauseCommand: AsyncParsableCommand {
 
 extension AgentCall {
     fileprivate var orders: [JSONValue] {
-        get async throws { try await object(.GET, "/v1/planned")["orders"]?.array ?? [] }
+        get async throws { try await object(.listOrders)["orders"]?.array ?? [] }
     }
 
     /// Ends an order as soon as the agent sees nothing that speaks against it.
-    fileprivate func end(_ subject: String, isForced: Bool, within limit: Duration) async throws {
+    fileprivate func end(_ route: AgentRoute, of argument: String = "", isForced: Bool, within limit: Duration)
+        async throws
+    {
         let deadline = ContinuousClock.now + limit
         var told: String?
         while true {
             do {
-                try await order(.DELETE, subject, [("force", isForced ? "true" : nil)])
+                try await order(route, of: argument, [("force", isForced ? "true" : nil)])
                 return
             } catch let refusal as Refusal where refusal.status == .conflict {
                 guard .now < deadline else { throw CommandFailure("\(refusal) (--force overrules that)") }
@@ -193,9 +196,9 @@ extension AgentCall {
     /// - Parameter named: nil for the node of the agent.
     fileprivate func plannedNode(_ named: String?, needsAgent: Bool) async throws -> String? {
         let own: JSONValue?
-        do { own = try await object(.GET, "/v1/planned")["node"] } catch {
+        do { own = try await object(.listOrders)["node"] } catch {
             guard needsAgent || named == nil else { return nil }
-            guard (try? await object(.GET, "/failover")) != nil else { throw error }
+            guard (try? await object(.getFailover)) != nil else { throw error }
             throw CommandFailure(
                 "name the node, and leave out --reason and --for: http://\(call.server) is not an agent of this version"
             )

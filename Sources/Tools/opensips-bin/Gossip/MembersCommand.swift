@@ -26,7 +26,7 @@ struct MembersCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let members = try await member.client.object(selection.target("/members"))["members"]?.array ?? []
+        let members = try await member.client.object(selection.target(GossipRoute.members))["members"]?.array ?? []
         let hasGroups = members.contains { $0["groups"]?.array?.isEmpty == false }
         let titles = ["node", "status", "url", "site", "version", "phi"] + (hasGroups ? ["groups"] : [])
         printTable(members, titles, json: json) { member in
@@ -58,7 +58,7 @@ struct OwnersCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let flags = try await member.client.object("/owners")["flags"]?.array ?? []
+        let flags = try await member.client.object(GossipRoute.owners)["flags"]?.array ?? []
         if flags.isEmpty, !json {
             Terminal.complain("the member has no flags")
         } else {

@@ -42,7 +42,7 @@ struct StateGetCommand: AsyncParsableCommand {
 
     func run() async throws {
         let node = node ?? formerNode
-        let path = selection.target("/state", [("node", node.map { "\($0)" }), ("key", key)])
+        let path = selection.target(GossipRoute.state, [("node", node.map { "\($0)" }), ("key", key)])
         let entries = try await member.client.object(path)["state"]?.array ?? []
         if key != nil, node != nil, !json {
             for entry in entries { Terminal.write(value: Array(entry.plain("value").utf8)) }

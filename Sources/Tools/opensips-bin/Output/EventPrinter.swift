@@ -3,9 +3,9 @@ import BINCapture
 import BINFormats
 import BINMessages
 import BINNode
-import BINReports
 import BINServices
 import BINTransport
+import BINWeb
 import BINWire
 import ClusterProtocol
 import Synchronization

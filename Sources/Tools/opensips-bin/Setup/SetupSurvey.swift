@@ -97,12 +97,12 @@ struct SetupSurvey {
         listing.peers.filter { $1.isEnabled && $0 != listing.loopbackRow?.node }
     }
 
-    private var missingRows: [(cluster: Int32, listing: ClusterListing, row: LoopbackRow)] {
+    private var missingRows: [(cluster: Int32, listing: ClusterListing, row: LoopbackNode)] {
         guard let server, var clusters = self.server?.clusters else { return [] }
         var id = clusters.values.compactMap(\.loopbackRow?.node).min()
         return server.clusters.sorted { $0.key < $1.key }.filter { $1.loopbackRow == nil }.map { cluster, listing in
             let taken = Set([server.id, setup.witness?.id].compactMap(\.self))
-            let row = LoopbackRow(freeIn: listing, among: clusters, id: id, taken: taken, beside: nil)
+            let row = LoopbackNode(freeIn: listing, among: clusters, id: id, taken: taken, beside: nil)
             // The next cluster needs another port.
             clusters[cluster]?.peers[row.node] = .init(url: row.url, link: .down, isEnabled: true, isReachable: false)
             id = row.node
@@ -213,7 +213,7 @@ struct SetupSurvey {
             steps.append(
                 "When all agents run, add this to the script of each server, and restart them one by one:\(lines)")
         } else if !rows.isEmpty {
-            let lines = LoopbackRow.addition(
+            let lines = LoopbackNode.addition(
                 of: rows.map { ($0.cluster, $0.row) }, release: server?.release ?? .newest,
                 hasTextTables: examination?.hasTextTables == true)
             steps.append(

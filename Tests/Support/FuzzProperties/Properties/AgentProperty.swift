@@ -24,7 +24,7 @@ extension FuzzProperty {
                 step += 1
             }
         case .changes(let page):
-            var merge = ChangeMerge()
+            var merge = PacketSequencer()
             merge.expect([1])
             for second in 0..<2 { _ = merge.take(page, of: 1, askedAt: .seconds(second), at: .seconds(second + 1)) }
             try require(merge.release(at: .seconds(10)).count == page.changes.count, "a change waits for ever")

@@ -8,7 +8,9 @@ extension FuzzProperty {
     static let changeLogs = FuzzProperty(
         "change-logs", largestInput: 600, inputs: PlainInputs(examples: [Array(0...255), [1, 0, 0, 1, 2, 9, 8, 9, 2]])
     ) { input throws(Violation) in
-        var (logs, merge, links, now) = ((0..<3).map { ChangeLog(run: $0) }, ChangeMerge(), PeerLinks(), Duration.zero)
+        var (logs, merge, links, now) = (
+            (0..<3).map { ChangeLog(run: $0) }, PacketSequencer(), PeerLinks(), Duration.zero
+        )
         var (counts, expected) = ([0, 0, 0], [Int?](repeating: nil, count: 3))
         merge.expect([0, 1, 2])
         for byte in input.array {

@@ -27,7 +27,7 @@ extension Current {
 
 extension FailoverPlan {
     /// Why this host cannot take the address of a tag, as a sentence.
-    var missingInterface: String? {
+    package var missingInterface: String? {
         tags.compactMap(\.address).first { (try? $0.interfaceIndex) == nil }.map(\.missingInterface)
     }
 }
