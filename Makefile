@@ -10,7 +10,7 @@ FLAGS := --traits TLS,SQLite,Redis,Sodium $(DEBUGGING)
 export SWIFT_DETERMINISTIC_HASHING := 1
 # See Package.swift. A debugger, and the measurement of coverage, need code that is not optimised.
 export BIN_OPTIMISE_CORE := $(if $(filter none,$(DEBUG_INFO)),1)
-demo examples coverage sanitize: BIN_OPTIMISE_CORE :=
+build demo demo-cluster examples coverage sanitize: BIN_OPTIMISE_CORE :=
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
 SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo Examples/DemoCluster \
     Bindings/Sources \
@@ -27,7 +27,7 @@ CLUSTER_TESTS := ClusterProtocolTests\.(Address|Conversation|Hardening|Link|Sequ
 SECONDS := 10
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build release dist deb library wheel docs demo demo-cluster examples test test-released test-bindings test-long test-live sanitize spec screenshots format format-check coverage \
+.PHONY: help setup build tested-build release dist deb library wheel docs demo demo-cluster examples test test-released test-bindings test-long test-live sanitize spec screenshots format format-check coverage \
     fuzz fuzz-corpus benchmark clean
 
 help: ## this list
@@ -43,6 +43,10 @@ demo-cluster: setup ## watch real agents heal a simulated cluster, with their pa
 	@echo; $$($(SWIFT) build --show-bin-path)/demo-cluster $(PORT)
 
 build: setup ## build the command line without optimising it: .build/debug/opensips-bin
+	$(SWIFT) build $(FLAGS) --product opensips-bin
+
+# The command line as 'make test' builds it, so that these targets and the tests do not compile each other's modules again.
+tested-build: setup
 	$(SWIFT) build $(FLAGS) --product opensips-bin
 
 release: setup ## build the command line for use: .build/release/opensips-bin
@@ -63,7 +67,7 @@ wheel: setup ## pack the Python package for machines without Swift: dist/*.whl
 setup: ## install the libraries that a build needs (Debian and Ubuntu)
 	@./.ci/setup zlib1g-dev libyaml-dev libsqlite3-dev libhiredis-dev libsodium-dev
 
-docs: build ## build the guides, the specification and the reference as a website: dist/docs
+docs: tested-build ## build the guides, the specification and the reference as a website: dist/docs
 	./.ci/docs dist/docs
 	@echo "To read it, run: python3 -m http.server --directory dist/docs, and open http://localhost:8000/documentation/"
 
@@ -102,7 +106,7 @@ test-live: $(if $(OPENSIPS),$(if $(QUICK),,examples)) ## test the built command 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests
 
-spec: build ## write the generated files of Spec/, and the manual's lists of commands, settings and findings
+spec: tested-build ## write the generated files of Spec/, and the manual's lists of commands, settings and findings
 	./.ci/manual --write .build/debug
 	$(SWIFT) run $(FLAGS) bin-dev spec export Spec
 	$(SWIFT) run $(FLAGS) bin-dev vectors generate Spec/vectors
