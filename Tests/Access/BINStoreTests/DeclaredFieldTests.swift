@@ -1,0 +1,141 @@
+#if SQLite && Redis
+    import BINAnalysis
+    import BINFormats
+    import BINMessages
+    import BINReplica
+    import BINWire
+    import Foundation
+    import ManagementProtocol
+    import OpenSIPSBIN
+    import Testing
+
+    @testable import BINStore
+
+    /// Fills each field that the packets of a contact and a call declare, and names the fields that a form loses.
+    @Suite(.serialized, .enabled(if: RedisServers.areInstalled, "redis-server is not installed"))
+    struct DeclaredFieldTests {
+        enum Form: CaseIterable { case replica, frame, codable, sqlite, redis }
+
+        /// The releases whose contacts differ.
+        static let releases = [Release(3, 4, 0), .newest]
+        private static let now: UInt64 = 1_600_000_000
+
+        private func contact(_ release: Release, _ strategy: Filler.Strategy = .full) throws -> Contact {
+            var (insert, filler) = (ContactInsert(), Filler(strategy, seed: 7))
+            try insert.fields(&filler, in: try #require(ReplicationLayouts(release).contact))
+            insert.record.match = ContactMatch()
+            var contact = Contact(insert.record, filler.arena, hasID: true, isPlain: false)
+            // Stores take the name of a table, and servers compute the id from the names.
+            contact.aor.domain = "location"
+            contact.id = nil
+            contact.id = contact.sentID
+            return contact
+        }
+
+        private func dialog() throws -> Dialog {
+            var (state, filler) = (DialogState(), Filler(.full))
+            try state.fields(&filler, in: try #require(ReplicationLayouts(.newest).dialog))
+            state.state = Dialog.Stage.acknowledged.rawValue
+            let callID = Array(filler.arena.bytes[state.callID.range])
+            return try #require(
+                Dialog(state, texts: filler.arena.bytes, id: DialogIDs.id(9, callID: callID, buckets: 4096)))
+        }
+
+        private func printed(_ record: ClusterRecord) throws -> [String: JSONValue] {
+            let listed: ListedRecord? =
+                switch record {
+                case .contact(let contact): ListedRecord(contact, node: nil)
+                case .dialog(let dialog): ListedRecord(dialog, node: nil)
+                default: nil
+                }
+            guard case .object(let members) = try JSONParser.parse(Array(try #require(listed).storedText.utf8)) else {
+                return [:]
+            }
+            return Dictionary(members.map { ($0.name, $0.value) }) { first, _ in first }
+        }
+
+        private func lost(from original: ClusterRecord, in copy: ClusterRecord?) throws -> [String] {
+            let kept = try printed(try #require(copy))
+            return try printed(original).filter { kept[$0] != $1 }.keys.sorted()
+        }
+
+        private func pass(_ record: ClusterRecord, through form: Form) async throws -> ClusterRecord? {
+            switch (form, record) {
+            case (.replica, _):
+                var copy = ExactCopy(release: nil)
+                copy.insert(record)
+                let (contacts, dialogs) = (copy.replica.contacts, copy.replica.dialogs)
+                return contacts.registered(at: 0).compactMap(contacts.copy).first.map { .contact($0) }
+                    ?? dialogs.handles.compactMap(dialogs.dialog).first.map { .dialog($0) }
+            case (.frame, _): return ChangeFrame.records(in: ChangeFrame.bytes(of: [record]))?.first
+            case (.codable, .contact(let contact)):
+                return .contact(try JSONDecoder().decode(Contact.self, from: JSONEncoder().encode(contact)))
+            case (.codable, .dialog(let dialog)):
+                return .dialog(try JSONDecoder().decode(Dialog.self, from: JSONEncoder().encode(dialog)))
+            case (_, .contact(let contact)): return try await store(.contact(serial: 1, contact), .contacts, in: form)
+            case (_, .dialog(let dialog)): return try await store(.dialog(serial: 1, dialog), .dialogs, in: form)
+            default: return nil
+            }
+        }
+
+        private func store(_ change: RecordChange, _ kind: RecordKind, in form: Form) async throws -> ClusterRecord? {
+            let file = TemporaryFile()
+            let servers = try await RedisServers(form == .redis ? 1 : 0, cluster: false)
+            let store: any MirrorStore =
+                form == .redis
+                ? try RedisStore(servers.location, name: "1-9") : try SQLiteStore(path: file.path, .writing)
+            try await store.claim(cluster: 1)
+            try await store.write([change])
+            let record = try await store.recoverable(kind, at: Self.now).records.first
+            _ = consume file
+            withExtendedLifetime(servers) {}
+            return record
+        }
+
+        @Test(arguments: releases) func `each declared field of a contact is printed with a value`(release: Release)
+            throws
+        {
+            var (insert, lister) = (ContactInsert(), FieldLister(source: []))
+            try insert.fields(&lister, in: try #require(ReplicationLayouts(release).contact))
+            let declared = lister.nodes.map(\.name.description).filter { !$0.hasPrefix("match") }
+            let (full, empty) = (
+                try printed(.contact(contact(release))), try printed(.contact(contact(release, .empty)))
+            )
+            #expect(declared.filter { full[$0] == nil || full[$0] == empty[$0] } == ["domain"])
+        }
+
+        @Test(arguments: Form.allCases, releases)
+        func `each form keeps all fields of a contact`(form: Form, release: Release) async throws {
+            let record = ClusterRecord.contact(try contact(release))
+            #expect(try await lost(from: record, in: pass(record, through: form)) == [])
+        }
+
+        @Test(arguments: releases) func `programs can publish all fields that they receive`(release: Release) throws {
+            let original = try contact(release)
+            let json = try JSONParser.parse(Array(ListedRecord(original, node: nil).object.text.utf8))
+            #expect(try lost(from: .contact(original), in: .contact(Contact(json: json))) == [])
+        }
+
+        @Test func `a comparison notices a difference in each field of a contact`() throws {
+            let original = try contact(.newest)
+            let (own, other) = (try printed(.contact(original)), try printed(.contact(contact(.newest, .empty))))
+            let unnoticed = try own.keys.filter { name in
+                guard !["domain", "aor", "contact"].contains(name) else { return false }
+                let members = own.map { (name: $0, value: $0 == name ? other[name] ?? .null : $1) }
+                return ContactComparison([original], [try Contact(json: .object(members))]).differences.isEmpty
+            }
+            #expect(unnoticed == [])
+        }
+
+        @Test(arguments: Form.allCases) func `each form keeps all fields of a call`(form: Form) async throws {
+            let record = ClusterRecord.dialog(try dialog())
+            // The table `dialog` of OpenSIPS has no columns for these.
+            let withoutColumn = [
+                "calleeAdvertisedContact", "calleeSdpAsReceived", "calleeSdpAsSent", "callerAdvertisedContact",
+                "callerSdpAsReceived", "callerSdpAsSent", "optionsPingInterval", "reInvitePingInterval",
+            ]
+            #expect(
+                try await lost(from: record, in: pass(record, through: form)) == (form == .sqlite ? withoutColumn : []))
+        }
+    }
+#endif
