@@ -1,6 +1,7 @@
 """Runs the command line in a temporary folder with copies of the specimens. All traffic stays on loopback."""
 
 import contextlib
+import http.server
 import json
 import os
 import random
@@ -9,6 +10,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -31,6 +33,37 @@ def free_port():
 
 def json_lines(text):
     return [json.loads(line) for line in text.split("\n")[:-1]]
+
+
+class ManagementInterface(http.server.BaseHTTPRequestHandler):
+    """Answers as node 1 of OpenSIPS 4.0 with one phone, whose link to node 2 is down."""
+
+    RESULTS = {
+        "core:version": {"Server": "OpenSIPS (4.0.1 (x86_64/linux))"},
+        "clusterer:list": {"Clusters": [{"cluster_id": 1, "Nodes": [
+            {"node_id": 2, "url": "bin:127.0.0.2:1", "link_state": "Down"}]}]},
+        "clusterer:list_topology": {"Clusters": [{"cluster_id": 1, "Nodes": [
+            {"node_id": node, "Neighbours": []} for node in (1, 2)]}]},
+        "clusterer:list_cap": {"Clusters": [{"cluster_id": 1, "Capabilities": [
+            {"name": "usrloc-contact-repl", "state": "Ok"}]}]},
+        "clusterer:list_shtags": [{"Tag": "vip", "Cluster": 1, "State": "backup"}],
+        "statistics:get": {"usrloc:location-contacts": 1},
+        "usrloc:dump": {"Domains": [{"name": "location", "AORs": [{"AOR": "alice", "Contacts": [
+            {"Contact": "sip:alice@192.0.2.1", "Callid": "c", "Cseq": 1, "Expires": "permanent"}]}]}]},
+    }
+
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["content-length"])))
+        result = self.RESULTS.get("core:version" if request["method"] == "version" else request["method"])
+        answer = {"error": {"code": -32601}} if result is None else {"result": result}
+        body = json.dumps({**answer, "id": request["id"]}).encode()
+        self.send_response(200)
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
 
 
 class Bench(contextlib.ExitStack):
@@ -92,6 +125,13 @@ class Bench(contextlib.ExitStack):
                                  f"--serve usrloc-contact-repl --serve dialog-dlg-repl {options}")
         self.listening(port)
         return lambda id: f"--from 1={self.url} --id {id} --listen bin:127.0.0.{id}:{free_port()} --release {release}"
+
+    def management_interface(self):
+        """Starts a stand-in for the management interface of a server, and returns its URL."""
+        server = self.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), ManagementInterface))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.callback(server.shutdown)
+        return f"http://127.0.0.1:{server.server_port}/mi"
 
     def redis(self, specimen):
         """Starts Redis with the keys of a specimen. Returns its URL, and a function that sends it a command."""

@@ -189,7 +189,24 @@ def failover():
     observe("failover", lambda: json_lines(output.read_text()) + json_lines(server.read_text()))
 
 
-for scenario in (files, console, cluster, visitors, gossip, failover):
+def agent():
+    """An agent beside a stand-in for the management interface of its server."""
+    port, server = free_port(), bench.management_interface()
+    bench.start(f"agent --mi {server} --heal --state state --http {port}")
+    bench.until("server", lambda: json.load(bench.request(port, "/v1/nodes"))["view"]["node"])
+    routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server?seconds=600", "PUT")
+    routes("agent", port, "/ /openapi.json /metrics /findings /v1/nodes /v1/findings /v1/counts /v1/contacts /v1/cluster "
+                          "/v1/leases /v1/history /v1/report /v1/planned /v1/repairs")
+    health("agent", port)
+    settle()
+    for name in ("status", "history", "agent check", "agent repairs"):
+        observe(name, lambda line=f"{name} --http {port} --json": json_lines(bench.run(line).stdout))
+    routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server", "DELETE")
+    for path, operations in json.load(bench.request(port, "/openapi.json"))["paths"].items():
+        seen.update(f"agent has {method.upper()} {path}" for method in operations)
+
+
+for scenario in (files, console, cluster, visitors, gossip, failover, agent):
     with Bench() as bench:
         scenario()
 finish("JSON keys and routes", promise.faults(seen, lists_all=False))
