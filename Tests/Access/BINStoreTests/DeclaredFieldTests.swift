@@ -27,13 +27,18 @@
             var contact = Contact(insert.record, filler.arena, hasID: true, isPlain: false)
             // Stores take the name of a table, and servers compute the id from the names.
             contact.aor.domain = "location"
+            // A comparison ignores the first flag, which each server sets itself.
+            contact.flags = ContactFlags(rawValue: contact.flags.rawValue << 1)
             contact.id = nil
             contact.id = contact.sentID
             return contact
         }
 
         private func dialog() throws -> Dialog {
-            var (state, filler) = (DialogState(), Filler(.full))
+            // The order of variables has no meaning, and some forms sort them.
+            var (state, filler) = (
+                DialogState(), Filler(.full, choices: ["vars": .text(Array("a#1#text|b#2#-5|".utf8))])
+            )
             try state.fields(&filler, in: try #require(ReplicationLayouts(.newest).dialog))
             state.state = Dialog.Stage.acknowledged.rawValue
             let callID = Array(filler.arena.bytes[state.callID.range])
@@ -107,7 +112,8 @@
         @Test(arguments: Form.allCases, releases)
         func `each form keeps all fields of a contact`(form: Form, release: Release) async throws {
             let record = ClusterRecord.contact(try contact(release))
-            #expect(try await lost(from: record, in: pass(record, through: form)) == [])
+            let lost = try await lost(from: record, in: pass(record, through: form))
+            #expect(lost == [])
         }
 
         @Test(arguments: releases) func `programs can publish all fields that they receive`(release: Release) throws {
@@ -127,15 +133,23 @@
             #expect(unnoticed == [])
         }
 
+        @Test func `each declared field of a call is printed with a value`() throws {
+            var (state, lister) = (DialogState(), FieldLister(source: []))
+            try state.fields(&lister, in: try #require(ReplicationLayouts(.newest).dialog))
+            let full = try printed(.dialog(dialog()))
+            let empty = try printed(.dialog(try #require(Dialog(DialogState(), texts: [], id: 0))))
+            #expect(lister.nodes.map(\.name.description).filter { full[$0] == nil || full[$0] == empty[$0] } == [])
+        }
+
         @Test(arguments: Form.allCases) func `each form keeps all fields of a call`(form: Form) async throws {
             let record = ClusterRecord.dialog(try dialog())
             // The table `dialog` of OpenSIPS has no columns for these.
             let withoutColumn = [
                 "calleeAdvertisedContact", "calleeSdpAsReceived", "calleeSdpAsSent", "callerAdvertisedContact",
-                "callerSdpAsReceived", "callerSdpAsSent", "optionsPingInterval", "reInvitePingInterval",
+                "callerSdpAsReceived", "callerSdpAsSent",
             ]
-            #expect(
-                try await lost(from: record, in: pass(record, through: form)) == (form == .sqlite ? withoutColumn : []))
+            let lost = try await lost(from: record, in: pass(record, through: form))
+            #expect(lost == (form == .sqlite ? withoutColumn : []))
         }
     }
 #endif
