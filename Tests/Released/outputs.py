@@ -192,16 +192,18 @@ def failover():
 def agent():
     """An agent beside a stand-in for the management interface of its server."""
     port, server = free_port(), bench.management_interface()
-    bench.start(f"agent --mi {server} --heal --state state --http {port}")
+    settings = bench.folder / "agent.yaml"
+    settings.write_text(json.dumps({"agent": {"listen": f"bin:127.0.0.1:{free_port()}"}}))
+    bench.start(f"agent --config {settings} --mi {server} --heal --key-file example.keys --state state --http {port}")
     bench.until("server", lambda: json.load(bench.request(port, "/v1/nodes"))["view"]["node"])
     routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server?seconds=600", "PUT")
-    routes("agent", port, "/ /openapi.json /metrics /findings /v1/nodes /v1/findings /v1/counts /v1/contacts /v1/cluster "
-                          "/v1/leases /v1/history /v1/report /v1/planned /v1/repairs")
-    health("agent", port)
     settle()
-    for name in ("status", "history", "agent check", "agent repairs"):
+    routes("agent", port, "/ /openapi.json /metrics /findings /v1/nodes /v1/findings /v1/counts /v1/contacts /v1/cluster "
+                          "/v1/leases /v1/history /v1/report /v1/planned /v1/repairs /v1/keys /members /owners /state")
+    health("agent", port)
+    for name in ("status", "history", "agent check"):
         observe(name, lambda line=f"{name} --http {port} --json": json_lines(bench.run(line).stdout))
-    routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server", "DELETE")
+    routes("agent", port, "/v1/planned/drain/1?force=true", "DELETE")
     for path, operations in json.load(bench.request(port, "/openapi.json"))["paths"].items():
         seen.update(f"agent has {method.upper()} {path}" for method in operations)
 

@@ -39,7 +39,7 @@
             var (state, filler) = (
                 DialogState(), Filler(.full, choices: ["vars": .text(Array("a#1#text|b#2#-5|".utf8))])
             )
-            try state.fields(&filler, in: try #require(ReplicationLayouts(.newest).dialog))
+            try state.fields(&filler, in: try #require(DialogLayout.allCases.last))
             state.state = Dialog.Stage.acknowledged.rawValue
             let callID = Array(filler.arena.bytes[state.callID.range])
             return try #require(
@@ -135,7 +135,7 @@
 
         @Test func `each declared field of a call is printed with a value`() throws {
             var (state, lister) = (DialogState(), FieldLister(source: []))
-            try state.fields(&lister, in: try #require(ReplicationLayouts(.newest).dialog))
+            try state.fields(&lister, in: try #require(DialogLayout.allCases.last))
             let full = try printed(.dialog(dialog()))
             let empty = try printed(.dialog(try #require(Dialog(DialogState(), texts: [], id: 0))))
             #expect(lister.nodes.map(\.name.description).filter { full[$0] == nil || full[$0] == empty[$0] } == [])
@@ -146,7 +146,7 @@
             // The table `dialog` of OpenSIPS has no columns for these.
             let withoutColumn = [
                 "calleeAdvertisedContact", "calleeSdpAsReceived", "calleeSdpAsSent", "callerAdvertisedContact",
-                "callerSdpAsReceived", "callerSdpAsSent",
+                "callerSdpAsReceived", "callerSdpAsSent", "optionsPingInterval", "reInvitePingInterval",
             ]
             let lost = try await lost(from: record, in: pass(record, through: form))
             #expect(lost == (form == .sqlite ? withoutColumn : []))
