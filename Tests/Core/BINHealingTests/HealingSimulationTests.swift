@@ -89,6 +89,8 @@ import Testing
             4314,
             // A suspended witness reads an old registration.
             10034,
+            // The other passage of an ended call is only in the log of a server that is cut off.
+            7_002_700,
         ] as [UInt64])
     func `rare events break no rule of the guard with careful users, either`(seed: UInt64) {
         #expect(HealingScenario(seed: seed).run().breaches == [])

@@ -44,6 +44,10 @@ struct CallPolicy: RecordPolicy {
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
         -> Restraint?
     {
+        // A delete by names could hit another passage of the call, which only the log of an unheard server has.
+        if entry.state == .removed, !cause.isShown, evidence.unheardUntil > evidence.checkedAt(.dialog) {
+            return .awaitsSnapshot
+        }
         guard entry.state == .live, cause.reason != .outdated, evidence.follows(.timeoutsAreOpinions),
             let call = evidence.packets.call(entry.version), let tag = call.tag, let held = evidence.tags.active[tag]
         else { return nil }
