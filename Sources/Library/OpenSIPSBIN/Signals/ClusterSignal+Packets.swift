@@ -79,7 +79,7 @@ extension ClusterSignal {
 }
 
 extension ClusterSignal.Kind {
-    var capabilities: [String] {
+    package var capabilities: [String] {
         self == .gateway ? Gateway.capabilities : self == .cache ? [SharedData.cache] : []
     }
 }

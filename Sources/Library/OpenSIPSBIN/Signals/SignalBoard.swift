@@ -154,16 +154,20 @@ final class SignalBoard: SourceObserver {
     ///   - obstacle: returns why the signals of other agents may be missing at present.
     ///   - snapshot: returns the packets of syncs with all states of a kind.
     func run(
-        members: () -> [MemberSource], obstacle: () -> String? = { nil }, snapshot: (Kind) async throws -> [[UInt8]]
+        members: @escaping @Sendable () -> [MemberSource], obstacle: @escaping @Sendable () -> String? = { nil },
+        snapshot: (Kind) async throws -> [[UInt8]]
     ) async {
-        observe(members())
-        try? await alarm.wait()
-        while !Task.isCancelled {
+        @Sendable func look() {
             let members = members()
             observe(members)
             for case let reason? in [obstacle(), Self.obstacle(to: members)] { noteGap(reason) }
             tell()
-            await readStates(from: snapshot)
+        }
+        observe(members())
+        try? await alarm.wait()
+        while !Task.isCancelled {
+            look()
+            await readStates(from: snapshot, meanwhile: look)
             try? await Task.wait(for: .milliseconds(100))
             // Entries expire, and readers expect a sign of life.
             if state.act({ $0.isSettled }) { try? await alarm.wait(until: .now + .seconds(1)) }
@@ -177,7 +181,9 @@ final class SignalBoard: SourceObserver {
         for subscriber in subscribers { subscriber.inlet.end() }
     }
 
-    private func readStates(from snapshot: (Kind) async throws -> [[UInt8]]) async {
+    private func readStates(
+        from snapshot: (Kind) async throws -> [[UInt8]], meanwhile look: @escaping @Sendable () -> Void
+    ) async {
         let due: Set<Kind> = state.act { state in
             guard state.gap.map({ .now - $0.time > .seconds(1) }) != false else { return [] }
             let due = state.wanted.subtracting(state.read)
@@ -185,8 +191,8 @@ final class SignalBoard: SourceObserver {
             return due
         }
         guard !due.isEmpty else { return }
-        // A sync may have to wait for its turn, and readers expect a sign of life.
-        async let _: Void = keepTelling()
+        // A sync may have to wait for its turn, and readers must learn of gaps meanwhile.
+        async let _: Void = { while (try? await Task.wait(for: .milliseconds(100))) != nil { look() } }()
         var packets: [[UInt8]] = []
         for kind in due {
             do { packets += try await snapshot(kind) } catch {
@@ -205,8 +211,6 @@ final class SignalBoard: SourceObserver {
             state.read.formUnion(due)
         }
     }
-
-    private func keepTelling() async { while (try? await Task.wait(for: .milliseconds(500))) != nil { tell() } }
 
     /// Puts off the next read, so that a failing one does not keep a server busy.
     private func rest(after failure: String) async {

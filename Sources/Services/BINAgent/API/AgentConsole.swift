@@ -68,7 +68,8 @@ struct AgentConsole: ConsoleModel {
                 picture.findings = [finding]
             }
         }
-        let failures = operations.failures(memoryFailure: agent.status.gossip.memoryFailure, at: picture.time)
+        let failures = operations.failures(
+            memoryFailure: agent.gossip.act { $0.status.memoryFailure }, at: picture.time)
         picture.findings += failures.map(\.finding)
         operations.planner.active.applySilences(to: &picture)
         return picture

@@ -54,7 +54,7 @@ final class AgentHost: ProgramHost {
 
     var members: [MemberSource] {
         let members = own.logs.members
-        return members.rows.keys.sorted().filter { members.member(in: $0) != nil }.compactMap(members.source(in:))
+        return members.joinedClusters.compactMap(members.source(in:))
     }
 
     func member(sharing kind: ClusterRecord.Kind?) throws(ClusterError) -> MemberSource {
@@ -73,6 +73,11 @@ final class AgentHost: ProgramHost {
     }
 
     func snapshot(of kind: ClusterSignal.Kind) async throws -> [[UInt8]] {
+        // Each refused request would lengthen the pause before the next sync, also for the healer.
+        for listing in (own.server?.clusters ?? [:]).values {
+            guard let unsynced = kind.capabilities.first(where: { listing.capabilities[$0] == false }) else { continue }
+            throw ClusterError(.unavailable, "the server has not synced \(unsynced)")
+        }
         let packets = SharedValue<[[UInt8]]>([])
         _ = try await own.syncRequests.wait(for: kind == .cache ? .cache : .gateway, because: .program) { bytes, _ in
             let packet = bytes.array

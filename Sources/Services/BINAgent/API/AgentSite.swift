@@ -54,7 +54,7 @@ struct AgentSite: Sendable {
 
     func health(_ request: HTTPRequest) async -> HTTPResponse {
         let failure = [DutyName.gossip, .failover, .mirror].compactMap(agent.operations.failing.reason(of:)).first
-        if let problem = agent.problem ?? failure ?? agent.status.mirror?.problem {
+        if let problem = agent.problem ?? failure ?? agent.mirror.act({ $0 })?.problem() {
             return .text(.serviceUnavailable, problem)
         }
         return await agent.failoverSite?.respond(request) ?? .text(.ok, "ok")

@@ -10,7 +10,7 @@ import ServerFacts
 
 /// Compares one kind of data of the local server with that of each peer, through their agents (AG-21).
 ///
-/// In each round, all agents take a snapshot at about the same time. They exchange hashes, and names only of rows that differ.
+/// In each round, all agents ask their servers for a snapshot at about the same time. They exchange hashes, and names only of rows that differ.
 final class RowComparison: Sendable {
     /// Returns the answer of the agent of a node.
     typealias Asking = @Sendable (RowRequest, Int32) async -> RowAnswer
@@ -29,7 +29,7 @@ final class RowComparison: Sendable {
         var reading: Reading?
         /// The reading before that one, for a peer that is still comparing.
         var former: Reading?
-        /// The start of the snapshot that is being taken.
+        /// The time of the request for the snapshot that is being taken.
         var runningSince: Duration?
         /// The peers whose agents can compare.
         var judges: [Int32: RowJudge] = [:]
@@ -172,7 +172,7 @@ final class RowComparison: Sendable {
         }
         guard let (reason, since) = due else { return }
         let nodes = state.act { Array($0.judges.keys) }
-        // The first request starts the snapshots of the peers, so that they are close to the own one.
+        // The first request starts the snapshots of the peers, so that they are as close to the own one as possible.
         async let _ = try? nodes.concurrentMap {
             await self.ask(.sums(bits: 0, age: Self.milliseconds(self.now - since)), $0)
         }

@@ -174,7 +174,7 @@ final class Chronicle: Sendable {
 
     /// The leases show a takeover sooner than the reports of the servers, and also know its reason.
     private func noteOwners(in picture: ClusterPicture, _ agent: Agent) async {
-        let (view, now) = (agent.status.failover.view, Self.now)
+        let (view, now) = (agent.failover.act { $0.status.view }, Self.now)
         var moved: Set<String> = []
         for tag in view?.tags ?? [] {
             let name = "\(tag.text(of: "tag"))/\(tag["cluster"]?.text ?? "")"

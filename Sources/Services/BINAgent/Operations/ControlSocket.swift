@@ -94,7 +94,7 @@ package struct ControlSocket: Service {
         return nil
     }
 
-    /// Reloads the agent that has a folder, and returns its sentence. Throws ``ServiceFailure`` with the reason otherwise.
+    /// Reloads the agent that has a folder, and returns its sentence. Throws `ServiceFailure` with the reason otherwise.
     package static func reload(in folder: String, credentials: [String: [UInt8]]) async throws -> String {
         try await ask(["credentials": .object(credentials.map { ($0, .of(bytes: $1)) })], "reload", in: folder)
     }

@@ -16,7 +16,7 @@ struct LoneOrder {
         (self.node, self.planner, self.view) = (node, planner, view)
     }
 
-    /// Throws a ``ConsoleProblem`` unless the order is complete, needed, and would take effect.
+    /// Throws a `ConsoleProblem` unless the order is complete, needed, and would take effect.
     func check(_ reason: String, _ seconds: Int64?) throws {
         guard !reason.isEmpty, seconds != nil else {
             throw ConsoleProblem(.badRequest, "this order needs 'reason' and 'seconds'")

@@ -10,7 +10,7 @@ import BINWire
 import ManagementProtocol
 import Scheduling
 
-/// The part of a ``ServerSource`` that finds the changes and the gaps while the traffic shows none.
+/// The part of a `ServerSource` that finds the changes and the gaps while the traffic shows none.
 ///
 /// The server gets what its peers send as long as its links are undisturbed. So the logs of their agents stand in for its traffic.
 final class LogFeed: SourceSupplement {

@@ -85,6 +85,9 @@ final class LoopbackMembers: SourceObserver {
     /// The rows that are used, by cluster.
     var rows: [Int32: LoopbackNode] { state.act { $0.seats.mapValues(\.row) } }
 
+    /// The clusters in which a member runs, in ascending order.
+    var joinedClusters: [Int32] { rows.keys.sorted().filter { member(in: $0) != nil } }
+
     /// Returns the running member of a cluster, and the endpoint of its server.
     func member(in cluster: Int32) -> (node: ClusterNode, server: BINEndpoint)? {
         state.act { $0.seats[cluster].flatMap { $0.failure == nil ? $0.member : nil } }.map { ($0.node, $1) }

@@ -105,7 +105,8 @@ final class SnapshotTaker: Sendable {
             ClusterRecord.Kind($0).map { local.replica.donor(of: $0)?.isListed == false } ?? true
         }
         var readers: [(service: HealingService, kinds: [Kind])] = []
-        for service in local.healing?.all ?? [] {
+        // A healer that is behind must not get more work because another reader has asked.
+        for service in keepsAll || !local.isBehind ? local.healing?.all ?? [] : [] {
             readers.append((service, try await service.beginSnapshot(of: synced)))
         }
         var results: [Kind: Result<[[UInt8]], ServerFailure>] = [:]
@@ -130,7 +131,7 @@ final class SnapshotTaker: Sendable {
         return packets(of: keepsAll ? kinds : [])
     }
 
-    /// - Parameter isKept: whether a reader other than the replica needs the packets.
+    /// - Parameter isKept: whether the healer or an operator needs the packets.
     private func read(_ kind: Kind, for reason: SyncReason, isKept: Bool) async -> (
         SyncScheduler.Outcome, Result<[[UInt8]], ServerFailure>
     ) {
@@ -180,7 +181,7 @@ final class SnapshotTaker: Sendable {
         let healed = service?.isLinked == true ? service?.place?.cluster : nil
         let kept = SharedValue<[[UInt8]]>([])
         do {
-            for cluster in readers.isEmpty ? [healed].compactMap(\.self) : local.logs.members.rows.keys.sorted() {
+            for cluster in readers.isEmpty ? [healed].compactMap(\.self) : local.logs.members.joinedClusters {
                 try await sync(kind, in: cluster, for: reason) { bytes, header in
                     for reader in readers { reader.receive(bytes, header) }
                     guard cluster == healed else { return }

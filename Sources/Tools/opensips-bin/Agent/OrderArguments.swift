@@ -7,7 +7,6 @@ import BINFormats
 import BINServices
 import BINWire
 import ManagementProtocol
-import NIOHTTP1
 
 /// A duration such as `90`, `30m` or `1h30m`.
 struct TimeSpan: ExpressibleByArgument {
