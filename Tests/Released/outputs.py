@@ -198,8 +198,9 @@ def agent():
     bench.until("server", lambda: json.load(bench.request(port, "/v1/nodes"))["view"]["node"])
     routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server?seconds=600", "PUT")
     settle()
-    routes("agent", port, "/ /openapi.json /metrics /findings /v1/nodes /v1/findings /v1/counts /v1/contacts /v1/cluster "
-                          "/v1/leases /v1/history /v1/report /v1/planned /v1/repairs /v1/keys /members /owners /state")
+    routes("agent", port, "/ /openapi.json /metrics /findings /v1/nodes /v1/findings /v1/counts /v1/contacts "
+                          "/v1/cluster /v1/leases /v1/history /v1/report /v1/planned /v1/repairs /v1/keys "
+                          "/members /owners /state")
     health("agent", port)
     for name in ("status", "history", "agent check"):
         observe(name, lambda line=f"{name} --http {port} --json": json_lines(bench.run(line).stdout))
