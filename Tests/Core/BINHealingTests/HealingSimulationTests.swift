@@ -74,7 +74,7 @@ import Testing
             (19526, .plain),
             // The log has a later registration, which the owner has missed.
             (19969, .plain),
-            // The logs take an earlier registration for the later one.
+            // A phone refreshes a contact whose insert no log has, and the clocks of the servers differ.
             (8_002_196, .plain),
             // Two phones have one URI, and the agents do not know the matching mode.
             (1063, .mixedReleases),

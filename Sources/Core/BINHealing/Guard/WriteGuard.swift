@@ -51,10 +51,7 @@ struct WriteGuard {
 
         let serves = isOwner || present.hasOnlyAddress && [.contact, .dialog].contains(write.record.kind)
         if ignoredRule != .servingServerLosesNothing, serves, write.removes {
-            // The servers' own times must confirm that the successor is the later registration.
-            guard let successor = write.successor, successor.modified >= write.record.modified else {
-                return .refuse(.serving)
-            }
+            guard let successor = write.successor else { return .refuse(.serving) }
             if !write.bringsSuccessor {
                 let question = Question(to: present.node, Claim(holding: successor))
                 guard let stored = answers[question] else { return .ask([question]) }

@@ -109,8 +109,11 @@ struct ContactPolicy: RecordPolicy {
         if twins.contains(where: { $0.version.isRemoval && $0.overruledAt > entry.time }) { return .mayHaveEnded }
         // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
         let replaces = evidence.traits.keepsTwins == false || entry.overruledAt > 0
-        let isUnclear = displaced(by: entry, ledger, evidence).contains {
-            $0.state != .removed && (!replaces || $0.version.modified >= entry.version.modified)
+        let isUnclear = displaced(by: entry, ledger, evidence).contains { twin in
+            // A phone that has refreshed the twin since then still uses it, whatever the clocks of the servers say.
+            let isRefreshed = !entry.isFound && !twin.isFound && twin.time > entry.latestTime
+            return twin.state != .removed
+                && (!replaces || isRefreshed || twin.version.modified >= entry.version.modified)
         }
         return isUnclear ? .ambiguous : nil
     }
