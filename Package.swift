@@ -208,7 +208,8 @@ let checks = [
     .target(
         name: "FuzzProperties",
         dependencies: [
-            "AgentOperations", "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "BINStore",
+            "AgentOperations", "AgentProtocol", "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay",
+            "BINStore",
             "TestSupport", .nio("NIOEmbedded"),
         ],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
