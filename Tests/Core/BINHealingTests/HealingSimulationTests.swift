@@ -74,6 +74,8 @@ import Testing
             (19526, .plain),
             // The log has a later registration, which the owner has missed.
             (19969, .plain),
+            // A late packet replaces the later registration just before the delete of the earlier one.
+            (10241, .plain),
             // A phone refreshes a contact whose insert no log has, and the clocks of the servers differ.
             (8_002_196, .plain),
             // Two phones have one URI, and the agents do not know the matching mode.

@@ -7,7 +7,7 @@ struct Write: Sendable {
     var tag: String?
     /// The later registration of the same phone that takes the place of a removed contact.
     var successor: RecordVersion?
-    /// Whether the same repair stores the ``successor``. Otherwise the server must already have it.
+    /// Whether there is a ``successor``, and the same repair stores it.
     var bringsSuccessor = false
 
     /// All that a server must show to have the state which this write brings about.

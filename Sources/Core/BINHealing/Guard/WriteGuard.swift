@@ -50,13 +50,9 @@ struct WriteGuard {
         let isOwner = owners.contains(present.node)
 
         let serves = isOwner || present.hasOnlyAddress && [.contact, .dialog].contains(write.record.kind)
-        if ignoredRule != .servingServerLosesNothing, serves, write.removes {
-            guard let successor = write.successor else { return .refuse(.serving) }
-            if !write.bringsSuccessor {
-                let question = Question(to: present.node, Claim(holding: successor))
-                guard let stored = answers[question] else { return .ask([question]) }
-                guard stored.isTrue else { return .refuse(.serving) }
-            }
+        // A late packet can take a successor away at any moment, so the same repair must store it.
+        if ignoredRule != .servingServerLosesNothing, serves, write.removes, !write.bringsSuccessor {
+            return .refuse(.serving)
         }
 
         // A restore is recovery from a backup, so no server has that state.

@@ -25,7 +25,7 @@ struct ContactPolicy: RecordPolicy {
             return packet.map {
                 Write(
                     record: gone.version, removes: true, packets: [$0], successor: successor,
-                    bringsSuccessor: entry.state == .live)
+                    bringsSuccessor: successor != nil && entry.state == .live)
             }
         }
         var all: [Write?] = []
