@@ -20,6 +20,7 @@ TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|Op
 # This suite takes nearly all files that a process may open, so it runs alone.
 ALONE := ManyConnectionsTests
 # How many of them run at once. All together would keep a small machine so busy that leases and links end.
+# With all their inputs, the other tests are limited too. They would otherwise use up the time limits of the short ones.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := ClusterProtocolTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
@@ -80,7 +81,7 @@ test: setup ## run all tests, or those that FILTER= selects
 ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'
 else
-	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TIMED)'
+	$(SWIFT) test --skip-build $(FLAGS) $(if $(BIN_TESTS_LONG),$(WIDTH)) --skip '$(TIMED)'
 	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(TIMED)' --skip $(ALONE)
 	$(SWIFT) test --skip-build $(FLAGS) --filter $(ALONE)
 endif
