@@ -36,8 +36,12 @@ public struct ContactRecord: Hashable, Sendable {
 
     public init() {}
 
-    /// Calls `body` with the name and position of each text, except those of the match block.
+    /// One position for each text of ``forEachText(_:)`` except the domain and the AoR.
+    package typealias OwnTexts = InlineArray<10, Text>
+
+    /// Calls `body` with the name and position of each text, except those of the match block. A further text comes last.
     @inline(__always)
+    @inlinable
     package mutating func forEachText(_ body: (StaticString, inout Text) -> Void) {
         body("domain", &domain)
         body("aor", &aor)

@@ -39,23 +39,15 @@ struct ContactNumbers {
 /// The sources of a contact's texts: the packet for new texts, the contact's old record for unchanged ones.
 struct ContactTexts {
     /// The position of each text in the packet or in the old record, in the order of ``ContactText``.
-    private var places = InlineArray<10, Text>(repeating: Text())
+    private(set) var places = ContactRecord.OwnTexts(repeating: Text())
     /// One bit per text: 1 if the text comes from the old record of the contact, 0 if it comes from the packet.
     private var kept: UInt16 = 0
 
     init() {}
 
     init(_ record: borrowing ContactRecord) {
-        self[.uri] = record.contact
-        self[.callID] = record.callID
-        self[.userAgent] = record.userAgent
-        self[.path] = record.path
-        self[.attributes] = record.attributes
-        self[.received] = record.received
-        self[.instance] = record.instance
-        self[.socket] = record.socket
-        self[.branchFlagNames] = record.branchFlagNames
-        self[.keyValues] = record.keyValues
+        var record = copy record
+        record.forEachOwnText { index, text in places[index] = text }
     }
 
     subscript(text: ContactText) -> Text {
@@ -64,12 +56,14 @@ struct ContactTexts {
     }
 
     /// Takes a text from `older`, the old record of the contact, instead of the packet.
-    mutating func keep(_ text: ContactText, of older: RawSpan) {
+    mutating func keep(_ text: ContactText, of older: RawSpan) { keep(at: text.rawValue, of: older) }
+
+    mutating func keep(at text: Int, of older: RawSpan) {
         var start = ContactField.texts
-        for index in 0..<text.rawValue { start += Int(older.uint16(uncheckedAt: ContactField.lengths + 2 * index)) }
-        let length = older.uint16(uncheckedAt: ContactField.lengths + 2 * text.rawValue)
-        self[text] = Text(offset: UInt32(start), length: UInt32(length))
-        kept |= 1 << UInt16(text.rawValue)
+        for index in 0..<text { start += Int(older.uint16(uncheckedAt: ContactField.lengths + 2 * index)) }
+        let length = older.uint16(uncheckedAt: ContactField.lengths + 2 * text)
+        places[text] = Text(offset: UInt32(start), length: UInt32(length))
+        kept |= 1 << UInt16(text)
     }
 
     var size: Int {

@@ -89,14 +89,12 @@ extension ContactStore {
         if order == 0 { order = ContactStore.order(record.branchFlags, stored.branchFlags) }
         if order == 0 { order = ContactStore.order(record.methods, stored.methods) }
         if order == 0 { order = ContactStore.order(record.q, stored.q) }
-        if order == 0 { order = message.bytes(record.userAgent).compare(stored.userAgent) }
-        if order == 0 { order = message.bytes(record.path).compare(stored.path) }
-        if order == 0 { order = message.bytes(record.attributes).compare(stored.attributes) }
-        if order == 0 { order = message.bytes(record.received).compare(stored.received) }
-        if order == 0 { order = message.bytes(record.instance).compare(stored.instance) }
-        if order == 0 { order = message.bytes(record.socket).compare(stored.socket) }
-        if order == 0 { order = message.bytes(record.branchFlagNames).compare(stored.branchFlagNames) }
-        if order == 0 { order = message.bytes(record.keyValues).compare(stored.keyValues) }
+        guard order == 0 else { return order }
+        // The URI and the Call-ID are equal, because they identify the contact.
+        let texts = ContactTexts(record)
+        for index in ContactText.userAgent.rawValue..<ContactText.count where order == 0 {
+            order = message.bytes(texts.places[index]).compare(stored.text(at: index))
+        }
         return order != 0 ? order : ContactStore.order(message.sender, stored.sender)
     }
 

@@ -146,24 +146,19 @@ public struct ContactStore: Sendable {
         var texts = TextArena(capacity: 256)
         record.domain = unsafe add(&texts, domain.span.bytes)
         record.aor = add(&texts, aor.name)
-        record.contact = add(&texts, view.uri)
+        record.forEachOwnText { index, text in
+            // Key/values may have any bytes (UL-12).
+            let bytes = view.text(at: index)
+            text = index == ContactText.keyValues.rawValue ? texts.add(bytes) : add(&texts, bytes)
+        }
         record.contactID = ContactID(view.contactID).value
-        record.callID = add(&texts, view.callID)
-        record.userAgent = add(&texts, view.userAgent)
-        record.path = add(&texts, view.path)
-        record.attributes = add(&texts, view.attributes)
-        record.received = add(&texts, view.received)
-        record.instance = add(&texts, view.instance)
         record.expires = view.expires
         record.q = view.q
-        record.socket = add(&texts, view.socket)
         record.cseq = view.cseq
         record.flags = view.flags
         record.branchFlags = view.branchFlags
-        record.branchFlagNames = add(&texts, view.branchFlagNames)
         record.methods = view.methods
         record.lastModified = view.lastModified
-        record.keyValues = texts.add(view.keyValues)
         let isPlain = texts.isPlain(Text(offset: 0, length: UInt32(clamping: texts.count)))
         return Contact(record, texts, hasID: true, isPlain: isPlain)
     }

@@ -31,10 +31,18 @@ public struct ContactView: ~Escapable {
 
     @inline(__always)
     @_lifetime(copy self)
-    func text(_ text: ContactText) -> RawSpan {
+    func text(_ text: ContactText) -> RawSpan { self.text(at: text.rawValue) }
+
+    /// Returns the text with an index of `ContactRecord.forEachOwnText`.
+    @inline(__always)
+    @_lifetime(copy self)
+    func text(at text: Int) -> RawSpan {
+        if text == ContactText.userAgent.rawValue, marks.userAgent != 0 {
+            return SharedTexts.text(marks.userAgent, in: shared)
+        }
         var start = ContactField.texts
-        for index in 0..<text.rawValue { start += length(index) }
-        return record.extracting(start..<(start + length(text.rawValue)))
+        for index in 0..<text { start += length(index) }
+        return record.extracting(start..<(start + length(text)))
     }
 
     @inline(__always)
@@ -45,13 +53,7 @@ public struct ContactView: ~Escapable {
 
     public var uri: RawSpan { @_lifetime(copy self) get { text(.uri) } }
     public var callID: RawSpan { @_lifetime(copy self) get { text(.callID) } }
-    public var userAgent: RawSpan {
-        @_lifetime(copy self)
-        get {
-            if marks.userAgent == 0 { return text(.userAgent) }
-            return SharedTexts.text(marks.userAgent, in: shared)
-        }
-    }
+    public var userAgent: RawSpan { @_lifetime(copy self) get { text(.userAgent) } }
     /// The value of the Path header field in the registration.
     public var path: RawSpan { @_lifetime(copy self) get { text(.path) } }
     public var attributes: RawSpan { @_lifetime(copy self) get { text(.attributes) } }

@@ -1,3 +1,6 @@
+import BINMessages
+import BINWire
+
 /// The offsets of fields in an AoR record.
 enum AoRField {
     static let firstContact = 0
@@ -47,17 +50,31 @@ enum ContactField {
     /// The offset of the record size, which is in units of the ``RecordArena``.
     static let units = 76
     static let marks = 78
-    /// The offset of the lengths of all ``ContactText`` values, 16 bits each.
-    static let lengths = 80
     /// The offset of the contact's removal time. The field contains a Unix time in seconds, or 0 for never.
-    static let due = 100
-    static let texts = 104
+    static let due = 80
+    /// The offset of the lengths of all texts, 16 bits each.
+    static let lengths = 84
+    static var texts: Int { lengths + 2 * ContactText.count }
 }
 
-/// The texts of a contact, in the order in which its record stores them.
-enum ContactText: Int, CaseIterable {
+/// The texts of a contact that the store reads by name. A record has all texts of `ContactRecord.forEachText`, in that order.
+enum ContactText: Int {
     case uri, callID, userAgent, path, attributes, received, instance, socket, branchFlagNames, keyValues
-    static let count = 10
+
+    /// The number of all texts, including those without a case.
+    static var count: Int { ContactRecord.OwnTexts.count }
+}
+
+extension ContactRecord {
+    /// Calls `body` with each text that a contact record stores, and with its index. The AoR record has the first two texts.
+    @inline(__always)
+    mutating func forEachOwnText(_ body: (Int, inout Text) -> Void) {
+        var index = -2
+        forEachText { _, text in
+            if index >= 0 { body(index, &text) }
+            index += 1
+        }
+    }
 }
 
 /// Flags that tell whether a record contains a contact or the tombstone of a deleted contact.

@@ -44,7 +44,9 @@ extension ContactStore {
         else { return false }
         keepRecord(handle.place)
         var texts = ContactTexts(known.record)
-        for text in ContactText.allCases where text != .socket { unsafe texts.keep(text, of: scratch.span.bytes) }
+        for index in 0..<ContactText.count where index != ContactText.socket.rawValue {
+            unsafe texts.keep(at: index, of: scratch.span.bytes)
+        }
         let (aor, packet) = (arena.load32(handle.place, ContactField.aor), known.texts.bytes)
         let place = try? unsafe rewrite(
             handle.place, of: aor, ContactNumbers(record, sender: sender), texts, keepsKeys: true,

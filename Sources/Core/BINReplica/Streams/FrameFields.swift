@@ -21,6 +21,18 @@ extension DialogState {
     }
 }
 
+extension ContactRecord {
+    /// Calls `body` with each text that a frame has. Released programs read exactly these twelve.
+    @inline(__always)
+    fileprivate mutating func forEachFramedText(_ body: (inout Text) -> Void) {
+        var count = 0
+        forEachText { _, text in
+            if count < 12 { body(&text) }
+            count += 1
+        }
+    }
+}
+
 extension [UInt8] {
     @inline(__always)
     mutating func put(_ number: some FixedWidthInteger) {
@@ -77,7 +89,7 @@ extension [UInt8] {
         put(record.flags)
         put(record.branchFlags)
         put(record.methods)
-        record.forEachText { _, text in
+        record.forEachFramedText { text in
             put(text.length)
             unsafe texts.bytes(of: text).withUnsafeBytes { unsafe append(contentsOf: $0) }
         }
@@ -185,7 +197,7 @@ struct FrameReader {
         (record.q, record.cseq, record.flags) = (number(), number(), number())
         (record.branchFlags, record.methods) = (number(), number())
         let all = bytes
-        record.forEachText { _, text in
+        record.forEachFramedText { text in
             let range = textRange()
             if !range.isEmpty { text = unsafe texts.add(all.span.bytes.extracting(range)) }
         }

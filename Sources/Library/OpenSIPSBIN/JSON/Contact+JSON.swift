@@ -3,12 +3,12 @@ package import BINMessages
 import BINWire
 
 extension Contact {
-    private static var textFields: [(name: String, path: WritableKeyPath<Contact, String>)] {
-        [
-            ("callid", \.callID), ("userAgent", \.userAgent), ("path", \.path), ("attr", \.attributes),
-            ("received", \.received), ("instance", \.instance), ("sock", \.socket),
-        ]
-    }
+    /// The names of the texts that are plain strings in JSON, and that a contact may lack.
+    private static let optionalTexts: [String] = {
+        var (record, names) = (ContactRecord(), [String]())
+        record.forEachText { name, _ in names.append(name.description) }
+        return names.filter { !["domain", "aor", "contact", "cflags", "kv"].contains($0) }
+    }()
 
     /// Reads a contact in the form in which changes have it.
     /// - Parameter needsEnd: whether it must have `expires` or `lifetime`.
@@ -17,7 +17,7 @@ extension Contact {
             "domain", "aor", "contact", "contactId", "expires", "q", "cseq", "flags", "cflags", "methods",
             "lastModified", "kv", "lifetime", "contactIdText",
         ]
-        let settings = try Settings(json, known: others + Self.textFields.map(\.name))
+        let settings = try Settings(json, known: others + Self.optionalTexts)
         let (end, seconds): (UInt64?, UInt32?) = (try settings.number("expires"), try settings.number("lifetime"))
         guard let aor = try settings.text("aor"), let uri = try settings.text("contact"),
             end != nil || seconds != nil || !needsEnd
@@ -30,7 +30,7 @@ extension Contact {
             aor: aor, uri: uri, expiresIn: seconds.map { .seconds($0) },
             table: try settings.text("domain") ?? "location")
         if let end, seconds == nil { expires = end }
-        for (name, path) in Self.textFields { if let text = try settings.text(name) { self[keyPath: path] = text } }
+        for name in Self.optionalTexts { if let text = try settings.text(name) { set(text, named: name) } }
         id = try settings.value("contactId", "a number") { $0.bits64.map { ContactID(UInt64(bitPattern: $0)) } }
         // A program in JavaScript has rounded the number.
         id =

@@ -208,6 +208,12 @@ extension Contact {
         return texts.add(text, isPlain: &isPlain)
     }
 
+    /// Sets the text that has this name in the specification.
+    package mutating func set(_ value: String, named name: String) {
+        let added = add(value)
+        record.forEachText { if $0.description == name { $1 = added } }
+    }
+
     @usableFromInline
     mutating func store(_ flags: borrowing BranchFlags) {
         makeRoom()
