@@ -17,11 +17,13 @@
         enum Form: CaseIterable { case replica, frame, codable, sqlite, redis }
 
         /// The releases whose contacts differ.
-        static let releases = [Release(3, 4, 0), .newest]
+        static let releases = [Release(3, 4, 0), .newest, latest]
+        private static let latest = Release.known[Release.known.count - 1]
         private static let now: UInt64 = 1_600_000_000
 
         private func contact(_ release: Release, _ strategy: Filler.Strategy = .full) throws -> Contact {
             var (insert, filler) = (ContactInsert(), Filler(strategy, seed: 7))
+            filler.packetVersion = ReplicationLayouts(release).contactVersion
             try insert.fields(&filler, in: try #require(ReplicationLayouts(release).contact))
             insert.record.match = ContactMatch()
             var contact = Contact(insert.record, filler.arena, hasID: true, isPlain: false)
@@ -39,6 +41,7 @@
             var (state, filler) = (
                 DialogState(), Filler(.full, choices: ["vars": .text(Array("a#1#text|b#2#-5|".utf8))])
             )
+            filler.packetVersion = ReplicationLayouts(Self.latest).dialogVersion
             try state.fields(&filler, in: try #require(DialogLayout.allCases.last))
             state.state = Dialog.Stage.acknowledged.rawValue
             let callID = Array(filler.arena.bytes[state.callID.range])
@@ -100,9 +103,10 @@
         @Test(arguments: releases) func `each declared field of a contact is printed with a value`(release: Release)
             throws
         {
-            var (insert, lister) = (ContactInsert(), FieldLister(source: []))
-            try insert.fields(&lister, in: try #require(ReplicationLayouts(release).contact))
-            let declared = lister.nodes.map(\.name.description).filter { !$0.hasPrefix("match") }
+            let insert = Catalogue.declared.candidates.first {
+                $0.kind == .contactInsert && $0.releases.contains(release)
+            }
+            let declared = try #require(insert).fields.map(\.name).filter { !$0.hasPrefix("match") }
             let (full, empty) = (
                 try printed(.contact(contact(release))), try printed(.contact(contact(release, .empty)))
             )
@@ -116,6 +120,40 @@
             #expect(lost == [])
         }
 
+        @Test(arguments: releases) func `packets and syncs carry all fields of a contact`(release: Release) throws {
+            var original = try contact(release)
+            (original.flags, original.q, original.matching) = ([], 500, .uriAndCallID)
+            let routing = Routing(cluster: 1, source: 1, destination: 2)
+            var producer = try ReplicationProducer(for: release, routing: routing)
+            var sync = try ContactSyncProducer(for: release, routing: routing)
+            var packets = [try producer.insert(original), try producer.update(original)]
+            try sync.add(original) { packets.append($0.array) }
+            try sync.end { packets.append($0.array) }
+            for packet in packets.dropLast() {
+                let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+                var consumer = ReplicationConsumer(release: release)
+                var received: ClusterRecord?
+                switch try consumer.events(of: packet.span.bytes, header).last?.change {
+                case .contactInserted(let contact), .contactUpdated(let contact), .contactSynced(let contact):
+                    received = .contact(contact)
+                default: break
+                }
+                #expect(try lost(from: .contact(original), in: received) == [])
+
+                var copy = ExactCopy(release: release)
+                copy.apply(packet.span.bytes, header, from: 1)
+                let contacts = copy.replica.contacts
+                let stored = contacts.registered(at: 0).compactMap(contacts.copy).first
+                #expect(try lost(from: .contact(original), in: stored.map { .contact($0) }) == [])
+            }
+        }
+
+        @Test func `a record has a place for each text of a contact`() {
+            var (record, count) = (ContactRecord(), 0)
+            record.forEachText { _, _ in count += 1 }
+            #expect(count == 2 + ContactRecord.OwnTexts.count)
+        }
+
         @Test(arguments: releases) func `programs can publish all fields that they receive`(release: Release) throws {
             let original = try contact(release)
             let json = try JSONParser.parse(Array(ListedRecord(original, node: nil).object.text.utf8))
@@ -123,8 +161,8 @@
         }
 
         @Test func `a comparison notices a difference in each field of a contact`() throws {
-            let original = try contact(.newest)
-            let (own, other) = (try printed(.contact(original)), try printed(.contact(contact(.newest, .empty))))
+            let original = try contact(Self.latest)
+            let (own, other) = (try printed(.contact(original)), try printed(.contact(contact(Self.latest, .empty))))
             let unnoticed = try own.keys.filter { name in
                 guard !["domain", "aor", "contact"].contains(name) else { return false }
                 let members = own.map { (name: $0, value: $0 == name ? other[name] ?? .null : $1) }

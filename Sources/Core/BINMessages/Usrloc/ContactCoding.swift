@@ -7,13 +7,19 @@ extension ContactInsert {
     public mutating func decode(
         _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout
     ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout)
+        try decodeBody(bytes, range: range, in: layout, version: 0)
+    }
+
+    package mutating func decode(
+        _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout, version: Int16
+    ) throws(WireError) {
+        try decodeBody(bytes, range: range, in: layout, version: version)
     }
 
     public mutating func encode(
         from source: RawSpan, in layout: ContactLayout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: source, in: layout, into: &writer)
+        try encodeBody(from: source, in: layout, version: 0, into: &writer)
     }
 }
 
@@ -21,12 +27,18 @@ extension ContactUpdate {
     public mutating func decode(
         _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout
     ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout)
+        try decodeBody(bytes, range: range, in: layout, version: 0)
+    }
+
+    package mutating func decode(
+        _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout, version: Int16
+    ) throws(WireError) {
+        try decodeBody(bytes, range: range, in: layout, version: version)
     }
 
     public mutating func encode(
         from source: RawSpan, in layout: ContactLayout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: source, in: layout, into: &writer)
+        try encodeBody(from: source, in: layout, version: 0, into: &writer)
     }
 }

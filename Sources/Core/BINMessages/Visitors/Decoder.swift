@@ -6,6 +6,7 @@ public import BINWire
 /// ``Describer`` over the same bytes.
 public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     var cursor: FieldCursor
+    public package(set) var packetVersion: Int16 = 0
 
     @inline(__always)
     @_lifetime(copy cursor)

@@ -74,10 +74,16 @@ public struct Recorder: FieldVisitor {
     /// A stack of the conditions and groups that have begun but not ended, each with the fields recorded before it.
     private var levels: [(name: String, shape: MakeShape, before: [FieldDeclaration])] = []
 
-    private init() {}
+    public let packetVersion: Int16
 
     public static func fields<Group: FieldGroup>(of group: Group.Type, in layout: Group.Layout) -> [FieldDeclaration] {
-        var recorder = Recorder()
+        fields(of: group, in: layout, version: 0)
+    }
+
+    static func fields<Group: FieldGroup>(of _: Group.Type, in layout: Group.Layout, version: Int16)
+        -> [FieldDeclaration]
+    {
+        var recorder = Recorder(packetVersion: version)
         var value = Group()
         // A recorder reads no bytes, so visiting cannot fail.
         try? value.fields(&recorder, in: layout)
@@ -124,7 +130,7 @@ public struct Recorder: FieldVisitor {
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) {
-        add(field, .records(counted: count != nil, Recorder.fields(of: Group.self, in: layout)))
+        add(field, .records(counted: count != nil, Recorder.fields(of: Group.self, in: layout, version: packetVersion)))
     }
 
     public mutating func rest(_ field: FieldLabel, _ value: inout Text) { add(field, .rest) }

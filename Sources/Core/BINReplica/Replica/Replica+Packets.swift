@@ -16,7 +16,7 @@ extension Replica {
         case .contactInsert:
             let layout = try layout(ContactInsert.self, packet.version, layouts.contact, own: own.contact)
             try Replica.read { () throws(WireError) in
-                try contactInsert.decode(bytes, range: packet.body, in: layout)
+                try contactInsert.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
             }
             ContactMessage.clearAbsent(&contactInsert.record, isUpdate: false, layout)
             let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
@@ -24,7 +24,7 @@ extension Replica {
         case .contactUpdate:
             let layout = try layout(ContactUpdate.self, packet.version, layouts.contact, own: own.contact)
             try Replica.read { () throws(WireError) in
-                try contactUpdate.decode(bytes, range: packet.body, in: layout)
+                try contactUpdate.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
             }
             ContactMessage.clearAbsent(&contactUpdate.record, isUpdate: true, layout)
             let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
@@ -60,12 +60,14 @@ extension Replica {
         case .profileCounters:
             let layout = try layout(ProfileCounters.self, packet.version, layouts.profile, own: own.profile)
             try Replica.read { () throws(WireError) in
-                try profileCounters.decode(bytes, range: packet.body, in: layout)
+                try profileCounters.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
             }
             profiles.apply(profileCounters, bytes, from: sender, at: time, &changes)
         case .pipeCounters:
             let layout = try layout(PipeCounters.self, packet.version, layouts.pipe, own: own.pipe)
-            try Replica.read { () throws(WireError) in try pipeCounters.decode(bytes, range: packet.body, in: layout) }
+            try Replica.read { () throws(WireError) in
+                try pipeCounters.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
+            }
             pipes.apply(pipeCounters.pipes, bytes, from: sender, hasFlags: layout.hasFlags, at: time, &changes)
         case .pipeAggregateEdge:
             let (edge, _) = try read(PipeAggregateEdge.self, packet, layouts.pipe, own: own.pipe)
@@ -131,7 +133,9 @@ extension Replica {
         for content in chunks.contents where !content.isEmpty {
             changes.message = Text(content)
             var chunk = M()
-            try Replica.read { () throws(WireError) in try chunk.decode(bytes, range: content, in: layout) }
+            try Replica.read { () throws(WireError) in
+                try chunk.decode(bytes, range: content, in: layout, version: version ?? 0)
+            }
             do throws(ReplicaChange.Reason) {
                 try body(chunk, layout, &self, &changes)
             } catch {
@@ -152,8 +156,12 @@ extension Replica {
         _ message: M.Type, _ version: Int16?, _ sender: M.Layout?, own: M.Layout?
     ) throws(ReplicaChange.Reason) -> M.Layout {
         guard let sender else { throw .notOfRelease }
-        guard let layout = M.reading(version: version, in: sender) else { throw .versionNotAccepted(version ?? 0) }
-        if configuration.refusesOtherVersions, let own, M.reading(version: version, in: own) == nil {
+        guard let layout = M.reading(version: version, in: sender, of: messages.release) else {
+            throw .versionNotAccepted(version ?? 0)
+        }
+        if configuration.refusesOtherVersions, let own,
+            M.reading(version: version, in: own, of: configuration.release) == nil
+        {
             throw .versionNotAccepted(version ?? 0)
         }
         return layout
@@ -164,7 +172,9 @@ extension Replica {
     ) throws(ReplicaChange.Reason) -> (message: M, layout: M.Layout) {
         let layout = try layout(M.self, packet.version, sender, own: own)
         var message = M()
-        try Replica.read { () throws(WireError) in try message.decode(packet.bytes, range: packet.body, in: layout) }
+        try Replica.read { () throws(WireError) in
+            try message.decode(packet.bytes, range: packet.body, in: layout, version: packet.header.version)
+        }
         return (message, layout)
     }
 

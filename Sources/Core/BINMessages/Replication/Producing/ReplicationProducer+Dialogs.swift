@@ -20,7 +20,8 @@ extension ReplicationProducer {
         arena.clear()
         _ = arena.add(texts)
         message.content.set(variables, profiles, in: layout, &arena)
-        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(
+            &message, in: layout, version: layouts.dialogVersion, from: arena, routing: routing, with: &writer)
         return copyPacket()
     }
 
@@ -36,7 +37,8 @@ extension ReplicationProducer {
         message.hashID = dialog.hashID
         arena.clear()
         _ = arena.add(texts)
-        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(
+            &message, in: layout, version: layouts.dialogVersion, from: arena, routing: routing, with: &writer)
         return copyPacket()
     }
 }
