@@ -71,7 +71,7 @@ let core = [
     module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
-    module("Core/ServerFacts", ["BINMessages"]),
+    module("Core/ServerFacts", ["BINMessages"], embeds: ["parameters.txt"]),
     module("Core/BINHealing", ["BINReplica"]),
     module(
         "Core/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
@@ -113,7 +113,9 @@ let library = [
     module("Library/BINToolkit", ["OpenSIPSBIN"]),
     module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
-    module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"]),
+    module(
+        "Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"],
+        embeds: ["Doctor/Bugs/known-bugs.txt"]),
     module("Library/BINQuestions", ["BINSources", "BINAnalysis", "AgentProtocol"]),
     .target(
         name: "Bindings", dependencies: ["OpenSIPSBIN"], path: "Bindings/Sources",

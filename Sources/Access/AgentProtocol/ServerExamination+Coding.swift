@@ -17,6 +17,8 @@ extension ServerExamination {
             "load": load.map { [.of($0.messages), .of($0.waitingBytes), .texts($0.saturated.sorted())] } ?? .null,
             "waiting": .sorted((load?.waiting ?? [:]).mapValues { .of($0) }),
             "working": .texts((load?.working ?? []).sorted()),
+            "pings": pingsPhones.map { .bool($0) } ?? .null,
+            "localBinds": localBindsOnly.map { .array($0.sorted().map { .of($0) }) } ?? .null,
         ]
     }
 
@@ -38,6 +40,8 @@ extension ServerExamination {
                 waiting: object.members(of: "waiting").compactMapValues(\.integer), messages: messages)
             load?.working = Set(object.texts(of: "working"))
         }
+        if case .bool(let pings)? = object["pings"] { pingsPhones = pings }
+        localBindsOnly = object["localBinds"]?.array.map { Set($0.prefix(2).compactMap(\.int32)) }
         absentModules = Set(object.texts(of: "absent"))
         lists = object.members(of: "lists").mapValues(ListReading.init(json:))
         if let item = object["settings"], case .object = item { settings = ServerSettings(json: item) }

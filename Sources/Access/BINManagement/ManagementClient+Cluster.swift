@@ -59,16 +59,18 @@ extension ManagementClient {
             tags: try await resultIfAny(of: .tags, within: timeout))
     }
 
-    /// Returns the remote ends of the server's BIN connections, as `ADDRESS:PORT`.
-    func remoteEndpoints(within timeout: Duration) async throws(ManagementError) -> Set<String>? {
+    /// Returns the remote ends of the server's connections, as `ADDRESS:PORT`; nil if they reach the limit.
+    func remoteEndpoints(over transports: Set<String>, limit: Int, within timeout: Duration)
+        async throws(ManagementError) -> Set<String>?
+    {
         var endpoints: Set<String> = []
         try await result(of: .connections, within: timeout) { connection in
-            if connection.value.text(of: "Type").hasPrefix("bin") {
+            if transports.contains(connection.value.text(of: "Type")) {
                 endpoints.insert(connection.value.text(of: "Remote"))
             }
-            return endpoints.count < 1024
+            return endpoints.count < limit
         }
-        return endpoints.count < 1024 ? endpoints : nil
+        return endpoints.count < limit ? endpoints : nil
     }
 
     /// Returns the local ends of the server's BIN connections. No command tells where the server listens (MI-7).

@@ -61,6 +61,13 @@ package struct ListReading: Equatable, Sendable {
         case .legs:
             let legs = list.fields.flatMap { objects.first?[$0]?.array ?? [] }.count { $0["state"]?.integer == 1 }
             value = legs == 1 ? "1 leg" : "\(legs) legs"
+        case .loadedRows:
+            let reports = list.fields.flatMap { objects.first?[$0]?.array ?? [] }.map { $0.text(of: "Log") }
+            guard let report = reports.last(where: { $0.contains(" loaded (") }) else { return }
+            value =
+                report.prefix(200).split(separator: ", ").map {
+                    $0.split(separator: " ").prefix(2).joined(separator: " ")
+                }.listed
         }
         rows[String(name.prefix(300))] = value
     }

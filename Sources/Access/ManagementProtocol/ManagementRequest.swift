@@ -27,6 +27,7 @@ package struct ManagementRequest: Sendable {
             case (.collections, let name?): ["glob": "*", "collection": .string(name)]
             case (.partitions, let name?): ["partition_name": .string(name)]
             case (.profiles, let name?): ["profile": .string(name + "/b")]
+            case (.reports(let group), _): ["group": .string(group)]
             default: nil
             }
         self.init(list.command.former, list.command.qualified, parameters, list: list.longArray)
@@ -63,6 +64,8 @@ package struct ManagementRequest: Sendable {
     package static let syncReports = Self("sr_list_reports", "status_report:reports", ["group": "clusterer"])
     package static let partitions = Self("dr_reload_status", "drouting:reload_status")
     package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")
+    /// Without an argument, the command changes nothing.
+    package static let pingState = Self("nh_enable_ping", "nathelper:enable_ping")
     package static let nodes = Self("clusterer_list", "clusterer:list")
     package static let topology = Self("clusterer_list_topology", "clusterer:list_topology")
     package static let capabilities = Self("clusterer_list_cap", "clusterer:list_cap")

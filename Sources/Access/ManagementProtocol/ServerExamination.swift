@@ -46,6 +46,12 @@ package struct ServerExamination: Equatable, Sendable {
     package var syncReports: [String: String] = [:]
     /// The remote ends of the BIN connections, as `ADDRESS:PORT`; nil if the server was not asked.
     package var connections: Set<String>?
+    /// The remote ends of its SIP connections, in the same form; nil if the server was not asked. Agents do not pass this on.
+    package var sipConnections: Set<String>?
+    /// Whether `nh_enable_ping` lets it ping phones; nil if it has no pings, or was not asked.
+    package var pingsPhones: Bool?
+    /// The versions of IP, 4 or 6, for which its host lacks `ip_nonlocal_bind`; nil if the host is unknown.
+    package var localBindsOnly: Set<Int32>?
     /// The modules of ``SharedData`` that are known not to be loaded.
     package var absentModules: Set<String> = []
     /// The lists, by name.

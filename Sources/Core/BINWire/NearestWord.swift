@@ -1,8 +1,12 @@
 extension String {
     /// Returns the most similar word; nil if all words differ from this one in more than two letters.
     package func nearest(in words: [String]) -> String? {
-        let nearest = words.map { (word: $0, distance: distance(to: $0)) }.min { $0.distance < $1.distance }
-        return nearest.flatMap { $0.distance <= 2 ? $0.word : nil }
+        closest(in: words).flatMap { distance(to: $0) <= 2 ? $0 : nil }
+    }
+
+    /// Returns the most similar word, however much it differs.
+    package func closest(in words: some Sequence<String>) -> String? {
+        words.map { (word: $0, distance: distance(to: $0)) }.min { $0.distance < $1.distance }?.word
     }
 
     /// Returns how many letters must be inserted, removed or replaced to turn this word into another one.

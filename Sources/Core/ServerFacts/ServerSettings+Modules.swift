@@ -82,6 +82,13 @@ extension ServerSettings {
         }
     }
 
+    /// The profiles of `dialog`, each with its suffix; nil unless all are known.
+    package var declaredProfiles: [String]? {
+        let lists = ["dialog.profiles_with_value", "dialog.profiles_no_value"].compactMap { value($0) }
+        return lists.count < 2
+            ? nil : lists.flatMap { $0.filter { !$0.isWhitespace }.split(separator: ";") }.map(String.init)
+    }
+
     /// Returns whether the name of a pipe has the suffix that shares it with the cluster, from 3.3 on.
     static func isSharedPipe(_ name: String) -> Bool {
         guard let slash = name.lastIndex(of: "/") else { return false }
@@ -112,6 +119,10 @@ extension ServerSettings {
     package var locationMode: String? {
         guard let preset = word("usrloc.working_mode_preset") else { return nil }
         if preset.hasSuffix("-cluster") { return String(preset.dropLast("-cluster".count)) }
+        // Up to 2.3, a cluster is enough.
+        if isBefore(2, 4) == true, values["usrloc.db_mode"]?.last != "3", values["usrloc.location_cluster"] != nil {
+            return "full-sharing"
+        }
         if !preset.isEmpty { return preset.hasPrefix("single-instance") ? "none" : preset }
         // The former parameter db_mode selects a preset.
         if let mode = values["usrloc.db_mode"]?.last.flatMap({ Int32($0) }), (0...3).contains(mode) {

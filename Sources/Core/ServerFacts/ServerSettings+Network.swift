@@ -124,6 +124,11 @@ extension ServerSettings {
         listsNodes == true ? (values[key] ?? []).compactMap(NodeInfo.init) : []
     }
 
+    /// The entries of neighbours that have the server's own id. It takes each for its own entry.
+    package var ownNeighbours: [NodeInfo] {
+        knownEntries(Self.otherEntries).filter { $0.node != nil && $0.node == node }
+    }
+
     /// The entries of the server and of its neighbours; nil unless the file has all of them, and no table does.
     package var nodes: (own: [NodeInfo], others: [NodeInfo])? {
         guard listsNodes == true, all(Self.ownEntries) != nil, all(Self.otherEntries) != nil else { return nil }
@@ -140,7 +145,11 @@ extension ServerSettings {
 
     /// The sharing tags that are known to be declared, such as `vip/1`. The value is true if the server starts as their owner.
     package var knownTags: [String: Bool] {
-        Dictionary((values["clusterer.sharing_tag"] ?? []).compactMap(Tag.init).map { ($0.id, $0.isActive) }) { $1 }
+        // In 2.4, dialog declares its tags itself, without their cluster.
+        let cluster = values["dialog.dialog_replication_cluster"]?.last ?? "0"
+        let former = (values["dialog.dlg_sharing_tag"] ?? []).map { $0.replacing("=", with: "/\(cluster)=") }
+        let tags = (former + (values["clusterer.sharing_tag"] ?? [])).compactMap(Tag.init)
+        return Dictionary(tags.map { ($0.id, $0.isActive) }) { $1 }
     }
 
     /// The declared sharing tags; nil unless all are known.

@@ -127,3 +127,8 @@ extension ServerSettings {
         }
     }
 }
+
+extension ServerSettings.Socket {
+    /// The transports of SIP that need a connection.
+    package static let streams: Set = ["tcp", "tls", "ws", "wss"]
+}

@@ -6,8 +6,10 @@ package struct ServerSettings: Equatable, Sendable {
     package static let sockets = "core.socket"
     /// The sockets of which a preprocessor decides a part.
     static let openSockets = "core.open_socket"
-    /// The parameters that the file sets under their names of 2.4.
+    /// The parameters that the file sets under their names of 2.x.
     package static let formerNames = "core.former_name"
+    /// The parameters that not all releases accept: see ``doubtfulParameters``.
+    static let parameters = "core.parameter"
     static let faults = "core.fault"
     package static let ownEntries = "clusterer.my_node_info"
     package static let otherEntries = "clusterer.neighbor_node_info"
@@ -22,6 +24,8 @@ package struct ServerSettings: Equatable, Sendable {
     package static let callTags = "script.tag"
     /// The sharing tags that the routes give to phones.
     package static let phoneTags = "script.phone_tag"
+    /// The profiles that the routes name, with their suffix.
+    package static let usedProfiles = "script.profile"
     /// The sockets from which the routes choose to send.
     package static let chosenSockets = "script.socket"
     /// The arguments of each `rl_check` that has only literal ones.
@@ -35,6 +39,7 @@ package struct ServerSettings: Equatable, Sendable {
     private static let lists: Set = [
         modules, sockets, openSockets, formerNames, faults, ownEntries, otherEntries, "clusterer.sharing_tag",
         "cachedb_local.cache_collections", tables, otherTables, callTags, phoneTags, chosenSockets, pipes, functions,
+        parameters, usedProfiles, "dialog.dlg_sharing_tag",
     ]
     /// The largest number of keys, values per key, and characters per value.
     private static let limit = (keys: 200, values: 256, characters: 2000)
@@ -80,6 +85,11 @@ package struct ServerSettings: Equatable, Sendable {
         add(nil, to: key)
         guard let value, let earlier, Self.fits(value, beside: earlier) else { return }
         conditional[key] = earlier.filter { $0 != value } + [value]
+    }
+
+    /// Adds a value to a list that need not be complete. A full list stays known.
+    mutating func addIfRoom(_ value: String, to key: String) {
+        if Self.fits(value, beside: values[key]) { add(value, to: key) }
     }
 
     private static func fits(_ value: String, beside others: [String]?) -> Bool {
@@ -164,6 +174,8 @@ package struct ServerSettings: Equatable, Sendable {
 
     /// Returns whether the release of the server is older than a series; nil if neither it nor the file tells.
     package func isBefore(_ major: UInt8, _ minor: UInt8) -> Bool? {
-        (release ?? (values[Self.formerNames] == nil ? nil : Release(2, 4, 0))).map { $0 < Release(major, minor, 0) }
+        (release ?? values[Self.formerNames]?.compactMap { SharedSetting.lastReleases[$0] }.min()).map {
+            $0 < Release(major, minor, 0)
+        }
     }
 }

@@ -87,6 +87,9 @@ package struct SharedData: Sendable {
         SharedData(
             noun: "trunks", module: "uac_registrant", capability: nil, clusterParameter: nil, command: "reg_list",
             loss: "a trunk registers twice, or not at all after a failover", lists: [.trunks]),
+        table("rules of drouting", of: "drouting", reload: "dr_reload"),
+        table("destinations of dispatcher", of: "dispatcher", reload: "ds_reload"),
+        table("rules of dialplan", of: "dialplan", reload: "dp_reload"),
         SharedData(
             noun: "NAT pings", module: "nathelper", capability: nil, clusterParameter: "cluster_id", command: nil,
             loss: "pings do not follow the sharing tag"),
@@ -94,6 +97,13 @@ package struct SharedData: Sendable {
             noun: "keepalives", module: "nat_traversal", capability: nil, clusterParameter: "cluster_id", command: nil,
             loss: "keepalives do not follow the sharing tag"),
     ]
+
+    /// Returns a routing table, which each server loads by itself.
+    private static func table(_ noun: String, of module: String, reload: String) -> SharedData {
+        SharedData(
+            noun: noun, module: module, capability: nil, clusterParameter: nil, command: reload,
+            loss: "calls take another route, or find none", lists: [.table(noun, of: module, reload: reload)])
+    }
 
     private static let gatewayLoss = "gateways keep a state that other nodes have changed"
 }

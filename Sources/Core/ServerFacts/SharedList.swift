@@ -1,7 +1,7 @@
 /// A command whose rows must be equal on all servers, and the way to read its answer (MI-16).
 package struct SharedList: Sendable {
     /// The things for each of which the command is sent once.
-    package enum Scope: Sendable {
+    package enum Scope: Equatable, Sendable {
         case whole
         /// The partitions of `drouting`, if it uses any.
         case partitions
@@ -9,6 +9,8 @@ package struct SharedList: Sendable {
         case collections
         /// The shared profiles of dialogs.
         case profiles
+        /// Once, for the status reports of a module.
+        case reports(String)
     }
 
     /// The part that a list has in the verdict on its data. A difference is a finding in each.
@@ -28,6 +30,8 @@ package struct SharedList: Sendable {
         case hash
         /// The field is an array, and the value is the number of its answered legs.
         case legs
+        /// The field is an array of status reports, and the value is the latest one that counts the loaded rows.
+        case loadedRows
     }
 
     /// The rows in a sentence. This also names the list between agents.
@@ -71,6 +75,16 @@ package struct SharedList: Sendable {
 
     private static func gatewayRemedy(_ command: String) -> String {
         "Set each state with \(command) on one node, which tells the others. If rows are missing, compare the tables, and reload."
+    }
+
+    /// Returns the list with the numbers of rows that a module has loaded into each partition. It exists from 3.3 on.
+    static func table(_ name: String, of module: String, reload: String) -> SharedList {
+        SharedList(
+            name: name, command: ("sr_list_reports", "status_report:reports"), path: [], key: ["Name"],
+            fields: ["Reports"],
+            effect: "After a takeover, calls take another route, or find none.", role: .check, form: .loadedRows,
+            scope: .reports(module),
+            remedy: "Compare the tables. Then run \(reload) on each node: a reload does not reach the others.")
     }
 
     static let gateways = SharedList(

@@ -1,3 +1,5 @@
+import BINMessages
+
 /// A setting that must be equal on all servers on which its module takes part in a cluster.
 package struct SharedSetting: Sendable {
     /// The setting as `module.parameter`.
@@ -250,21 +252,37 @@ package struct SharedSetting: Sendable {
     private static let keys: Set<String> = {
         let clusters = SharedData.all.compactMap { data in data.clusterParameter.map { "\(data.module).\($0)" } }
         let nodes = ["my_node_id", "db_mode", "my_node_info", "neighbor_node_info", "sharing_tag", "node_timeout"]
-        let further = [
-            "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
-            "nathelper.remove_on_timeout_bflag", "registrar.max_contacts",
-        ]
+        let further =
+            [
+                "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
+                "nathelper.remove_on_timeout_bflag", "registrar.max_contacts", "dialog.dlg_sharing_tag",
+            ] + acceptKeys.keys + ServerSettings.storageKeys
         let timers = counterTimers.flatMap { [$0.interval, $0.expiry] }
         return laterKeys.union([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, timers].joined())
     }()
 
-    /// The parameters of 2.4 that 3.0 has renamed, with their present keys.
-    package static let formerKeys = [
-        "clusterer.current_id": "clusterer.my_node_id", "clusterer.current_info": ServerSettings.ownEntries,
-        "clusterer.neighbor_info": ServerSettings.otherEntries,
-        "drouting.status_replication_cluster": "drouting.cluster_id",
-        "load_balancer.status_replication_cluster": "load_balancer.cluster_id",
-    ]
+    /// The parameters with which a module of 2.2 or 2.3 accepts packets, each with the present key of its cluster.
+    package static let acceptKeys = Dictionary(
+        ModuleParameter.byModule.values.joined().filter { $0.name.hasPrefix("accept_") }.compactMap { parameter in
+            parameter.successor.map { (parameter.key, $0) }
+        }
+    ) { first, _ in first }
+
+    /// The parameters of 2.x that were renamed, and that name a node or a cluster. The values are their present keys.
+    package static let formerKeys: [String: String] = {
+        let clusters = SharedData.all.compactMap { data in data.clusterParameter.map { "\(data.module).\($0)" } }
+        let present = clusters + ["clusterer.my_node_id", ServerSettings.ownEntries, ServerSettings.otherEntries]
+        var result: [String: String] = [:]
+        for parameter in ModuleParameter.byModule.values.joined() where acceptKeys[parameter.key] == nil {
+            if let successor = parameter.successor, present.contains(successor) { result[parameter.key] = successor }
+        }
+        return result
+    }()
+
+    /// The last release that has each of the ``formerKeys`` and ``acceptKeys``.
+    static let lastReleases = formerKeys.merging(acceptKeys) { first, _ in first }.reduce(into: [String: Release]()) {
+        $0[$1.key] = ModuleParameter.named($1.key).compactMap(\.lastRelease).max()
+    }
 
     /// For the name of each parameter that is read, its present key in each module that has it.
     static let keysByParameter: [String: [String: String]] = {

@@ -62,11 +62,11 @@ import Testing
     func `work that a backup does without the address is one finding`(
         modules: String, route: String, severity: Finding.Severity, words: String
     ) {
-        let findings = pair(modules, route: route).findings()
+        let findings = pair(modules, route: route).faults
         #expect(
             findings.map(\.severity) == [severity] && findings.allSatisfy { $0.summary.contains(words) },
             "\(findings.map(\.summary))")
-        let apart = pair(modules, route: route, sockets: Self.own + " tag sip").findings()
+        let apart = pair(modules, route: route, sockets: Self.own + " tag sip").faults
         #expect(apart.allSatisfy { $0.severity == .notice })
     }
 
@@ -78,7 +78,7 @@ import Testing
                 let modules = line.replacing("#", with: interval) + Self.tagged + "\nusrloc pinging_mode='ownership'"
                 return pair(modules).configurations[index]
             }
-            return cluster.findings().map { "\($0.severity) \($0.place.node ?? 0) \($0.summary.contains("sends no"))" }
+            return cluster.faults.map { "\($0.severity) \($0.place.node ?? 0) \($0.summary.contains("sends no"))" }
         }
         #expect(findings(["30", "0"]) == ["warning 2 true"])
         #expect(findings(["30", "10"]).isEmpty)
@@ -92,26 +92,26 @@ import Testing
         ("uac_registrant enable_clustering=1", ""), ("nat_traversal" + tagged, "nat_keepalive();"),
     ])
     func `work that follows the tag is no finding`(modules: String, route: String) {
-        #expect(pair(modules, route: route).findings().map(\.summary) == [])
+        #expect(pair(modules, route: route).faults.map(\.summary) == [])
     }
 
     @Test func `probes work from a socket of the backup, from anycast, and in former releases with a tag`() {
         let both = "\(Self.floating)\n\(Self.own) tag inner"
-        #expect(pair(Self.probes, sockets: both).findings().count == 1)
-        #expect(pair(Self.probes + " ds_probing_sock='inner'", sockets: both).findings().isEmpty)
-        #expect(pair(Self.probes, sockets: "\(Self.own) tag inner\n\(Self.floating)").findings().isEmpty)
-        #expect(pair(Self.probes, sockets: Self.floating + " anycast").findings().isEmpty)
-        #expect(pair(Self.probes + Self.tagged, release: Release(3, 2, 19)).findings().isEmpty)
+        #expect(pair(Self.probes, sockets: both).faults.count == 1)
+        #expect(pair(Self.probes + " ds_probing_sock='inner'", sockets: both).faults.isEmpty)
+        #expect(pair(Self.probes, sockets: "\(Self.own) tag inner\n\(Self.floating)").faults.isEmpty)
+        #expect(pair(Self.probes, sockets: Self.floating + " anycast").faults.isEmpty)
+        #expect(pair(Self.probes + Self.tagged, release: Release(3, 2, 19)).faults.isEmpty)
     }
 
     @Test func `a private socket weighs as much as the signs that calls use it`() {
         let both = "\(Self.floating)\n\(Self.own)"
-        #expect(pair(sockets: both).findings().map(\.severity) == [.notice])
+        #expect(pair(sockets: both).faults.map(\.severity) == [.notice])
         #expect(
-            pair(route: "$socket_out = 'udp:10.0.0.#:5060';", sockets: both).findings().map(\.severity) == [.warning])
-        #expect(pair(sockets: both + "\nmhomed=yes").findings().map(\.severity) == [.warning])
-        #expect(pair(sockets: Self.own).findings().map(\.severity) == [.critical])
-        #expect(pair(sockets: both + " tag inner").findings().isEmpty)
+            pair(route: "$socket_out = 'udp:10.0.0.#:5060';", sockets: both).faults.map(\.severity) == [.warning])
+        #expect(pair(sockets: both + "\nmhomed=yes").faults.map(\.severity) == [.warning])
+        #expect(pair(sockets: Self.own).faults.map(\.severity) == [.critical])
+        #expect(pair(sockets: both + " tag inner").faults.isEmpty)
     }
 
     @Test(arguments: [true, false])

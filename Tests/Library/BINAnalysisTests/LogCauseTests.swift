@@ -29,6 +29,12 @@ private func kinds(_ lines: [String]) -> [String] { findings(lines).map { "\($0.
     ]
     private let up = "[8] INFO:clusterer:handle_pong: Node [4] is UP"
 
+    @Test func `a server that goes on after an error of its start does start`() {
+        let error = "[7] ERROR:clusterer:add_node_info: Bad URL: bin:sip2"
+        #expect(findings([error]).map(\.effect) == ["The server does not start."])
+        #expect(findings([error, up]).map { $0.effect.hasPrefix("The server runs all the same") } == [true])
+    }
+
     @Test func `the upper layers decide whether a failed connection is a link`() {
         let sip = ["[7] ERROR:core:proto_tcp_send: async TCP connect failed"]
         #expect(kinds(refused + ping) == ["critical failed-connection"])

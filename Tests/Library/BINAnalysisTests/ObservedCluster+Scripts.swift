@@ -18,3 +18,8 @@ extension ObservedCluster {
         }
     }
 }
+
+extension ObservedCluster {
+    /// The findings, without the notices about risks that most clusters have.
+    var faults: [Finding] { findings().filter { !$0.has(.advice) } }
+}

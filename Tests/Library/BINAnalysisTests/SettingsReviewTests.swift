@@ -57,7 +57,7 @@ import Testing
     ])
     func `another way to write the same is no difference`(old: String, new: String) {
         let cluster = cluster(old, new)
-        #expect(cluster.findings().map(\.summary) == [])
+        #expect(cluster.faults.map(\.summary) == [])
         #expect(cluster.verdict(beside: []).entries.map(\.state) == [.works, .works])
     }
 
@@ -89,7 +89,7 @@ import Testing
         ("hush", "other", "critical different-settings", "secret 1 on node 2"),
     ])
     func `a difference is named`(old: String, new: String, first: String, words: String) {
-        let findings = cluster(old, new).findings()
+        let findings = cluster(old, new).faults
         #expect(findings.first.map { "\($0.severity) \($0.rule)" } == first)
         #expect(findings.contains { $0.summary.contains(words) }, "\(findings.map(\.summary))")
         #expect(!"\(findings)".contains("hush"))
@@ -113,7 +113,7 @@ import Testing
         (" t_anycast_replicate();", "", "never calls t_anycast_replicate"),
     ])
     func `a feature that lacks a setting on all nodes is named`(old: String, new: String, words: String) {
-        let summaries = cluster(old, new, in: [1, 2]).findings().map(\.summary)
+        let summaries = cluster(old, new, in: [1, 2]).faults.map(\.summary)
         #expect(!summaries.isEmpty && summaries.allSatisfy { $0.contains(words) }, "\(summaries)")
     }
 
@@ -125,7 +125,7 @@ import Testing
     ])
     func `a line that stands too late is named`(line: String, words: String) {
         let late = script(2).replacing(line, with: "").replacing("route {", with: line + "\nroute {")
-        let first = ObservedCluster(scripts: [script(1), late]).findings().first
+        let first = ObservedCluster(scripts: [script(1), late]).faults.first
         #expect(first?.severity == .critical && first?.place.node == 2 && first?.summary.contains(words) == true)
     }
 
@@ -133,8 +133,8 @@ import Testing
     func `the own URL must be written like a socket`(socket: String) {
         let old = "socket=bin:10.0.0.2:5555"
         #expect(
-            cluster(old, "socket=\(socket)").findings().map(\.effect) == ["The server does not start with this file."])
-        #expect(cluster(old, "socket=\(socket) as 10.0.0.2:5555").findings().isEmpty)
+            cluster(old, "socket=\(socket)").faults.map(\.effect) == ["The server does not start with this file."])
+        #expect(cluster(old, "socket=\(socket) as 10.0.0.2:5555").faults.isEmpty)
     }
 
     @Test func `a fault is found among placeholders and missing includes`() {
@@ -144,7 +144,7 @@ import Testing
                     + text.replacing("10.0.0.50", with: "{{ vip }}").replacing(
                         #""location_cluster", 1"#, with: #""location_cluster", ID_OF_CLUSTER"#) + tail
             }
-            return ObservedCluster(scripts: scripts).findings().map { "\($0.severity) \($0.rule)" }
+            return ObservedCluster(scripts: scripts).faults.map { "\($0.severity) \($0.rule)" }
         }
         let include = "\ninclude_file \"gone.cfg\"\n"
         let domain = #"modparam("usrloc", "use_domain", 1)"#
@@ -157,7 +157,7 @@ import Testing
 
     @Test func `what a preprocessor decides is not checked, and is no finding`() {
         let cluster = cluster(#"modparam("usrloc", "use_domain", 1)"#, #"include_file "domain.cfg""#)
-        #expect(cluster.findings().isEmpty && cluster.scopeOfFiles.contains("Parts of 2.cfg were not read"))
+        #expect(cluster.faults.isEmpty && cluster.scopeOfFiles.contains("Parts of 2.cfg were not read"))
         #expect(
             cluster.verdict(beside: []).blindSpots(of: [.settings]).contains {
                 $0.contains("node 2, because the include in line")
@@ -166,13 +166,13 @@ import Testing
 
     @Test func `in former releases, pipes and collections are shared without a suffix`() {
         for (old, new) in [("gw/b", "gw"), ("default/r", "default")] {
-            #expect(cluster(old, new, in: [1, 2], release: Release(3, 2, 19)).findings().isEmpty)
+            #expect(cluster(old, new, in: [1, 2], release: Release(3, 2, 19)).faults.isEmpty)
         }
     }
 
     @Test func `a default that depends on an unknown release is only a notice`() {
         #expect(
-            cluster(#"modparam("usrloc", "use_domain", 1)"#, "", release: nil).findings().map(\.severity) == [.notice])
-        #expect(cluster(#"modparam("usrloc", "use_domain", 1)"#, "", release: Release(4, 0, 1)).findings().isEmpty)
+            cluster(#"modparam("usrloc", "use_domain", 1)"#, "", release: nil).faults.map(\.severity) == [.notice])
+        #expect(cluster(#"modparam("usrloc", "use_domain", 1)"#, "", release: Release(4, 0, 1)).faults.isEmpty)
     }
 }

@@ -71,6 +71,25 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(try observed(situation("agent-repairs")).findings().filter { $0.severity > .notice } == [])
     }
 
+    @Test func `a dispute ends in a live cluster soon after its last packet, and stays in a capture`() throws {
+        let cluster = try observed(situation("gateway-disputed"))
+        func disputes(after seconds: Int64, isLive: Bool) -> Int {
+            var later = cluster
+            later.isCaptured = !isLive
+            let end = CaptureTime(nanosecondsSinceEpoch: cluster.end.nanosecondsSinceEpoch + seconds * 1_000_000_000)
+            later.period = cluster.period.lowerBound...end
+            return later.findings(by: [.disputedGateway]).count
+        }
+        #expect([0, 115].map { disputes(after: $0, isLive: true) } == [1, 0])
+        #expect(disputes(after: 115, isLive: false) == 1)
+    }
+
+    @Test func `packets alone justify no new row in the table of nodes`() throws {
+        let findings = try observed(FaultRecording(name: "half-configured-node").capture).findings()
+        let finding = try #require(findings.first { $0.isOf(.halfConfiguredNode) })
+        #expect(!finding.commands.contains { $0.contains("INSERT") } && finding.remedy.hasPrefix("See whether"))
+    }
+
     @Test func `a server that waits for its sync needs it beside agents, too`() throws {
         var cluster = try observed(situation("joining-drops-calls"))
         cluster.isHealed = true

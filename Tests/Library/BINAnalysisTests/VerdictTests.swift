@@ -41,10 +41,10 @@ import Testing
         return observer.cluster()
     }
 
-    /// The first server restarts every `period` seconds, and is examined every ten.
-    @Test(arguments: [10, 14, 60], [(2, 200, false), (3, 200, true), (3, 700, false)])
-    func `uptimes show a loop of restarts`(period: Int, run: (restarts: Int, seconds: Int, isLoop: Bool)) {
-        let observed = cluster(rounds: run.seconds / 2) { node, round, _, examination in
+    /// The first server restarts every `period` seconds, and is examined every ten. `calm` is the seconds since its last start.
+    @Test(arguments: [10, 14, 60], [(2, 20, false), (3, 20, true), (3, 90, true), (3, 120, false)])
+    func `uptimes show a loop of restarts`(period: Int, run: (restarts: Int, calm: Int, isLoop: Bool)) {
+        let observed = cluster(rounds: (run.restarts * period + run.calm) / 2) { node, round, _, examination in
             let second = round / 5 * 10
             let start = node == 1 ? min(second / period, run.restarts) * period : 0
             (examination.number, examination.age) = (Int32(second + 1), Int32(second - start))

@@ -115,6 +115,8 @@ extension SimulatedProcess: LocalMachine {
             .merging([IPAddress(127, 0, 0, 1): .hidden]) { $1 }
     }
 
+    package var localBindsOnly: Set<Int32> { [] }
+
     package func sockets(withIPv6: Bool) -> SocketTable? {
         let listening = host.listeners.keys.map {
             SocketTable.Socket(

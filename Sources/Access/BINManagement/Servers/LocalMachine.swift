@@ -14,6 +14,9 @@ package protocol LocalMachine: Sendable {
     /// The addresses of all network interfaces. Reading them blocks.
     var addresses: [IPAddress: AddressState] { get }
 
+    /// The versions of IP, 4 or 6, in which a program is known to bind only to addresses that the machine has. Reading them blocks.
+    var localBindsOnly: Set<Int32> { get }
+
     /// Returns the TCP sockets; nil if the system does not tell. This blocks.
     func sockets(withIPv6: Bool) -> SocketTable?
 
@@ -61,6 +64,12 @@ private struct ThisMachine: LocalMachine {
         let table = try? WholeFile("/proc/net/if_inet6").contents(upTo: 1 << 20)
         let tentative = AddressState.tentativeAddresses(in: table ?? [])
         return Dictionary(found.filter { !tentative.contains($0.0) }) { $0 == .announced ? $0 : $1 }
+    }
+
+    var localBindsOnly: Set<Int32> {
+        Set([4, 6]).filter {
+            (try? WholeFile("/proc/sys/net/ipv\($0)/ip_nonlocal_bind").contents(upTo: 16))?.first == UInt8(ascii: "0")
+        }
     }
 
     func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }

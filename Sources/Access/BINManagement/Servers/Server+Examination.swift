@@ -7,8 +7,11 @@ import ServerFacts
 
 extension Server {
     /// Asks the server for the causes of trouble and for its lists. It is sent no command that it lacks, which would log an error.
-    /// - Parameter listsConnections: whether to ask for its TCP connections, unless it has too many phones.
-    package func examination(listsConnections: Bool, within timeout: Duration) async throws(ManagementError)
+    /// - Parameters:
+    ///   - listsConnections: whether to ask for its BIN connections, unless it has too many phones.
+    ///   - listsSIPConnections: the same for its connections with phones.
+    package func examination(listsConnections: Bool, listsSIPConnections: Bool = false, within timeout: Duration)
+        async throws(ManagementError)
         -> ServerExamination
     {
         var result = ServerExamination()
@@ -32,10 +35,20 @@ extension Server {
         result.load = WorkerLoad(
             statistics: try await ask(.workerLoad), of: processes, waiting: waiting, unplaced: unplaced)
         result.hasTextTables = ManagementRequest.textTables.isAmong(commands)
-        if listsConnections, statistics.contacts < ManagementClient.casualListLimit,
-            ManagementRequest.connections.isAmong(commands)
-        {
-            result.connections = try await client.remoteEndpoints(within: timeout)
+        if statistics.contacts < ManagementClient.casualListLimit, ManagementRequest.connections.isAmong(commands) {
+            if listsConnections {
+                result.connections = try await client.remoteEndpoints(
+                    over: ["bin", "bins"], limit: 1024, within: timeout)
+            }
+            if listsSIPConnections, statistics.contacts > 0 {
+                result.sipConnections = try await client.remoteEndpoints(
+                    over: ServerSettings.Socket.streams, limit: 2 * ManagementClient.casualListLimit, within: timeout)
+            }
+        }
+        result.pingsPhones = try await ask(.pingState)?["Status"]?.integer.map { $0 != 0 }
+        if result.isLocal {
+            let machine = Current.machine
+            result.localBindsOnly = await BlockingWork.run { _ in machine.localBindsOnly }
         }
         let reading = try await configuration(age: result.age, commands, within: timeout)
         result.files = reading.files

@@ -109,7 +109,7 @@ extension Server {
             }
         }
         switch list.scope {
-        case .whole: return [nil]
+        case .whole, .reports: return [nil]
         case .partitions: return try await names(.partitions, "Partitions") ?? [nil]
         case .profiles: return try await names(.profiles, "Profiles") ?? []
         case .collections:

@@ -8,6 +8,8 @@ package struct RecordSockets: Hashable, Sendable {
         package var hasDialogs = false
         /// The sharing tags of these records.
         package var tags: Set<String> = []
+        /// The number of contacts that need a connection of their own: see ``ContactView/needsConnection``.
+        package var connectedContacts = 0
 
         package init() {}
     }
@@ -28,6 +30,9 @@ package struct RecordSockets: Hashable, Sendable {
         if let tag, use.tags.count < Self.limit { use.tags.insert(tag) }
         uses[socket] = use
     }
+
+    /// Counts a contact of a socket that was added.
+    package mutating func addConnectedContact(at socket: String) { uses[socket]?.connectedContacts += 1 }
 }
 
 /// Collects the ``RecordSockets`` of a replica in small steps, so that a large one is never locked for long.
@@ -67,12 +72,23 @@ package struct SocketSurvey: Sendable {
             rest -= 1
             for handle in store.contacts(of: aor) {
                 guard let contact = store.contact(handle), contact.isValid(at: seconds),
-                    !contact.keyValues.isEmpty || !contact.socket.isEqual(previous)
+                    !contact.keyValues.isEmpty || !contact.socket.isEqual(previous) || contact.needsConnection
                 else { continue }
                 previous = contact.socket.array
-                found.add(String(decoding: previous, as: UTF8.self), isDialog: false, tag: contact.sharingTag)
+                let socket = String(decoding: previous, as: UTF8.self)
+                found.add(socket, isDialog: false, tag: contact.sharingTag)
+                if contact.needsConnection { found.addConnectedContact(at: socket) }
             }
             return true
         }
+    }
+}
+
+extension ContactView {
+    /// Whether the phone has registered over TCP, TLS or WebSocket, and not through a proxy that keeps the connection.
+    package var needsConnection: Bool {
+        // Only these transports begin with t or w.
+        let socket = socket
+        return !socket.isEmpty && "tw".utf8.contains(socket.uint8(uncheckedAt: 0) | 0x20) && path.isEmpty
     }
 }

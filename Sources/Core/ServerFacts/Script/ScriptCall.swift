@@ -19,8 +19,11 @@ struct ScriptCall {
         "lookup", "mid_registrar_lookup", "remove", "remove_ip_port", "is_registered", "is_contact_registered",
         "is_ip_registered",
     ]
+    private static let profileFunctions: Set = [
+        "set_dlg_profile", "unset_dlg_profile", "is_in_profile", "get_profile_size",
+    ]
     /// The functions whose arguments tell something.
-    static let functions = lookups.union([
+    static let functions = lookups.union(profileFunctions).union([
         "save", "mid_registrar_save", "t_anycast_replicate", "set_dlg_sharing_tag", "rl_check", "create_dialog",
         "handle_subscribe", "nat_keepalive", "force_send_socket",
     ])
@@ -38,6 +41,8 @@ struct ScriptCall {
             return [(ServerSettings.tables, self[0].text), use(tag == .absent ? .untaggedPhones : .taggedPhones)]
                 + known(tag.constant, ServerSettings.phoneTags) + known(limitOfSave?.rawValue, ServerSettings.functions)
         case _ where Self.lookups.contains(function): return [(ServerSettings.otherTables, self[0].text)]
+        case _ where Self.profileFunctions.contains(function):
+            return known(self[0].constant, ServerSettings.usedProfiles)
         case "t_anycast_replicate": return [use(.anycastReplication)]
         case "set_dlg_sharing_tag": return [use(.taggedCalls)] + known(self[0].constant, ServerSettings.callTags)
         case "rl_check":

@@ -96,7 +96,11 @@ package struct ScriptReader {
         case ("loadmodule", .text(let file)?):
             tokens.removeFirst()
             load(Self.module(in: file), token)
-        case ("modparam", .symbol("(")?): parameter(arguments(), token)
+        case ("modparam", .symbol("(")?):
+            let start = tokens
+            let arguments = arguments()
+            parameter(arguments, token)
+            noteName(in: arguments, last: start[..<tokens.startIndex].dropLast().last)
         // The server knows no setting with capitals.
         case (_, .symbol("=")?) where braces == 0 && !word.contains(where: \.isUppercase): setting(word)
         case ("socket_out", .symbol("=")?), ("fs", .symbol("=")?):
@@ -121,7 +125,10 @@ package struct ScriptReader {
             return settings.addGap("\(token.place) needs a preprocessor", hiding: [ServerSettings.modules])
         }
         let isNew = order.load(module)
-        guard SharedSetting.modules.contains(module) else { return }
+        guard SharedSetting.modules.contains(module) else {
+            if conditions == 0, module.count < 40 { settings.addIfRoom(module, to: ServerSettings.modules) }
+            return
+        }
         add(module, to: ServerSettings.modules)
         // No line above the one that loads a module can set its parameters.
         if isNew, conditions == 0 { settings.reveal(module) }
@@ -152,6 +159,7 @@ package struct ScriptReader {
             let word =
                 value.count == 1 ? value.first?.word.flatMap { literals.isPlaceholder(word: $0) ? nil : $0 } : nil
             add(argument(value).text ?? word, to: "core.\(name)")
+        case "db_default_url": add(argument(value).text, to: ServerSettings.defaultDatabase)
         default: break
         }
     }
@@ -222,11 +230,28 @@ package struct ScriptReader {
         for module in modules {
             guard let key = keys[module] else { continue }
             let value = arguments.count == 3 ? value(of: arguments[2], for: key) : nil
-            if key != "\(module).\(name)" { add("\(module).\(name)", to: ServerSettings.formerNames) }
+            if SharedSetting.lastReleases["\(module).\(name)"] != nil {
+                add("\(module).\(name)", to: ServerSettings.formerNames)
+            }
             if key == ServerSettings.ownEntries || key == ServerSettings.otherEntries, conditions == 0 {
                 order.noteEntry(value, of: key, above: settings)
             }
             add(value, to: key)
+        }
+    }
+
+    /// Keeps the name and the type of a parameter, unless all releases accept them.
+    /// - Parameter last: the last token of the value.
+    private mutating func noteName(in arguments: [ScriptCall.Argument], last: ScriptToken?) {
+        guard conditions == 0, arguments.count == 3, let pattern = arguments[0].text, let name = arguments[1].text,
+            arguments[2].text != nil, (1...60).contains(name.count), !ScriptLiterals.isMacro(name),
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_" || $0 == "-") })
+        else { return }
+        let type: ModuleParameter.ValueType = if case .text? = last?.kind { .text } else { .number }
+        let loaded = ModuleParameter.byModule.keys.filter(settings.loads).sorted()
+        for module in order.receivers(of: pattern, among: loaded, isCertain: false) ?? [] {
+            let use = ModuleParameter.Use(module: module, name: name, type: type)
+            if !use.isAlwaysAccepted { settings.addIfRoom(use.text, to: ServerSettings.parameters) }
         }
     }
 
@@ -248,6 +273,14 @@ package struct ScriptReader {
     }
 
     private mutating func add(_ value: String?, to key: String) {
-        if conditions > 0 { settings.addConditional(value, to: key) } else { settings.add(value, to: key) }
+        if ServerSettings.storageKeys.contains(key) {
+            settings.add(ServerSettings.stored(conditions == 0 ? value : nil, for: key), to: key)
+        } else if key == ServerSettings.usedProfiles {
+            if conditions == 0, let value { settings.addIfRoom(value, to: key) }
+        } else if conditions > 0 {
+            settings.addConditional(value, to: key)
+        } else {
+            settings.add(value, to: key)
+        }
     }
 }

@@ -81,6 +81,11 @@ struct CallCounts: Sendable {
         for tag in tagged.keys where tagged[tag]?.open[id] != nil { tagged[tag]?.open[id] = nil }
     }
 
+    /// Forgets that a node has created calls without a tag.
+    mutating func forgetUntagged(of node: Int32) {
+        for name in profiles.keys { profiles[name]?.untagged[node] = nil }
+    }
+
     mutating func note(_ count: Int32, of profile: String, value: UInt64, on node: Int32, at time: CaptureTime) {
         guard profiles[profile].map({ $0.counts.count < Self.limit }) ?? (profiles.count < Self.limit) else { return }
         var known = profiles[profile]?.counts.removeValue(forKey: node) ?? Count(last: time)

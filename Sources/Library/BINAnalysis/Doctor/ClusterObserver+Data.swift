@@ -239,3 +239,13 @@ extension CallCounts.Call {
             start: dialog.startTime)
     }
 }
+
+extension ClusterObserver {
+    /// Forgets what the packets of a node have shown about its settings, because it has restarted and may have others.
+    mutating func forgetSettings(of node: Int32) {
+        nodes[node]?.aors = ObservedCluster.AoRFormats()
+        nodes[node]?.dialogSockets = [:]
+        settings.forget(node)
+        calls.forgetUntagged(of: node)
+    }
+}

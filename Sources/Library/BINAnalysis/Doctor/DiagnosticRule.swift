@@ -37,8 +37,10 @@ public struct DiagnosticRule: Sendable {
         case ofEachAgent
         /// The findings concern a server or its host, and so are the same in all its clusters.
         case ofServerItself
-        /// The findings tell of the past, and end minutes after their cause.
+        /// The findings tell of past events. In a live cluster, they end soon after the latest one.
         case ofPast
+        /// The findings tell of a risk that can last for years, so they change no exit status.
+        case advice
         /// A sync brings nothing while the fault lasts.
         case blocksSyncs
         /// Packets, reports of servers and files can each show the same fault.
@@ -96,6 +98,7 @@ public struct DiagnosticRule: Sendable {
             .notSynced, .emptySeed, .differentData, .differentRows, .passingDifference, .unregisteredTrunks,
             .failoverStopped,
             .healingStopped, .mirrorStopped, .scriptStateStopped, .failedDuty, .storageFailure, .failedNotification,
+            .blockedRestart, .lostConnections, .declaredOwner, .knownBugs,
         ] + fileRules
 
     private static let byName: [String: DiagnosticRule] = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }

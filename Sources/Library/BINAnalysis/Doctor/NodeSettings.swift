@@ -42,6 +42,10 @@ struct NodeSettings: Sendable {
         values[subject, default: SmallTable()][node, default: SmallTable()][value] = Attempts(at: time)
     }
 
+    mutating func forget(_ node: Int32) {
+        for subject in values.keys { values[subject]?[node] = nil }
+    }
+
     /// Notes a packet with counters. A node repeats counts above zero in each interval.
     /// Two equal pauses in a row therefore give the length of that interval.
     mutating func noteReport(of capability: String, hasCounts: Bool, on link: NodePair, at time: CaptureTime) {

@@ -17,7 +17,7 @@ extension ObservedCluster {
             }
         }
         // A log tells of the past, so it neither explains nor follows from anything.
-        let logged = logs.flatMap { $0.findings(at: end) }.filter { finding in
+        let logged = logs.flatMap { $0.findings(at: end, crashes: knownCrashes(in: $0)) }.filter { finding in
             rules.contains { $0.name == finding.rule }
         }
         // Keeps the order of the rules among findings of the same severity.
@@ -28,7 +28,7 @@ extension ObservedCluster {
 
     /// Returns the findings of a rule, as far as the capture can prove them.
     private func observedFindings(of rule: DiagnosticRule) -> [Finding] {
-        let findings = rule.findings(self)
+        let findings = rule.findings(self).filter { !isOver($0) }
         guard rule.needsAnswers, !findings.isEmpty else { return findings }
         let partlySeen = isCaptured ? partlySeen : []
         return findings.filter { sharedIDs.isEmpty && coverage.showsAnswers(at: $0.place) }.map { finding in
@@ -39,6 +39,14 @@ extension ObservedCluster {
             }
             return finding
         }
+    }
+
+    /// The seconds for which a past event counts in a live cluster. Probes and pings repeat theirs well within that.
+    private static let memory = 100.0
+
+    private func isOver(_ finding: Finding) -> Bool {
+        guard !isCaptured, finding.has(.ofPast) else { return false }
+        return finding.evidence.filter(\.isTimed).map(\.time).max().map { end.seconds(since: $0) > Self.memory } == true
     }
 
     /// Joins the findings of one rule that have the same place. The most harmful one gets the evidence of all.

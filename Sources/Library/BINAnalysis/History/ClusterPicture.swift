@@ -61,6 +61,7 @@ public struct ClusterPicture: Sendable {
     package var verdict = Verdict()
     /// Whether each backup could take over. Only agents tell that.
     package var takeovers: [Takeover] = []
+    package var addresses: [AddressOwner] = []
     /// The URIs of the destinations of `load_balancer`, by row id.
     package var destinations: [Int: String] = [:]
 
@@ -77,7 +78,10 @@ public struct ClusterPicture: Sendable {
         verdict = cluster.verdict(beside: findings)
         runs = cluster.live.examined.compactMapValues(\.run)
         destinations = cluster.balancerDestinations
-        if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
+        addresses = cluster.addressOwners
+        if cluster.isCaptured {
+            scope = findings.allSatisfy { $0.has(.advice) } ? cluster.scope : cluster.limitsOfScope
+        }
         let stopped = Set(findings.filter { $0.isOf(.nodeDown) }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
         let reached = snapshot.map {

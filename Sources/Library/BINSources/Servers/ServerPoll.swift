@@ -132,7 +132,10 @@ package final class ServerPoll: Sendable {
                 $0.peers.contains { $1.link == .up && errors[$0] != .some(nil) && !connected.contains($0) }
             }
             let start = TimePoint.now
-            if var result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
+            // Only a doctor that reads the phones of several servers can compare them with their connections.
+            if var result = try? await server.examination(
+                listsConnections: hasSilentPeer, listsSIPConnections: clients.count > 1, within: .seconds(5))
+            {
                 complete(&result)
                 observers.note(.examined(id, result))
                 count += 1

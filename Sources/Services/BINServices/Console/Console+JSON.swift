@@ -30,6 +30,15 @@ extension ClusterPicture.Link {
     }
 }
 
+extension AddressOwner {
+    var json: JSONValue {
+        [
+            "address": .string("\(address)"), "tag": tag.map { .string($0) } ?? .null,
+            "nodes": .array(nodes.map { .of($0) }),
+        ]
+    }
+}
+
 extension ClusterPicture.Tag {
     var json: JSONValue { ["name": .string(name), "nodes": .array(nodes.map { .of($0) })] }
 }

@@ -125,6 +125,7 @@ package struct ConsoleSite: Sendable {
             "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
             "links": .array(picture.links.map(\.json)),
             "tags": .array(picture.tags.map(\.json)), "incidents": .array(model.incidents.map(\.json)),
+            "addresses": .array(picture.addresses.map(\.json)),
             "view": model.view ?? .null,
         ]
     }

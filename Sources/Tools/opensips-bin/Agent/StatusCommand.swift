@@ -16,7 +16,7 @@ struct StatusCommand: AsyncParsableCommand {
             opensips-bin status
 
             Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, the \
-            owners and voters of the tags that the agents move, planned work, whether each backup could take over, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
+            owners and voters of the tags that the agents move, planned work, whether each backup could take over, what that would lose, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
 
             With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
             findings, silenced, takeovers, leases, upgrade, notChecked and ledger. /openapi.json of the agent describes them.
@@ -96,7 +96,9 @@ struct StatusCommand: AsyncParsableCommand {
         let planned = (view["planned"]?.array ?? []).compactMap(PlannedWork.Order.init)
         if !state.unchecked.isEmpty || !state.takeovers.isEmpty || !planned.isEmpty { output.append("\n") }
         for order in planned { output.append("planned: \(order.sentence.printable)\n") }
-        for takeover in state.takeovers { output.append("takeover: \(sentence(about: takeover).printable)\n") }
+        for line in lines(about: state.takeovers.compactMap(Takeover.init)) {
+            output.append("takeover: \(line.printable)\n")
+        }
         for spot in state.unchecked { output.append("not checked: \(spot.printable)\n") }
     }
 
@@ -129,14 +131,15 @@ struct StatusCommand: AsyncParsableCommand {
         table.write(to: output)
     }
 
-    private func sentence(about takeover: JSONValue) -> String {
-        let node = "node \(takeover.plain("node"))"
-        let subjects = (takeover["of"]?.array ?? []).compactMap(\.string).listed(atMost: 4)
-        return switch Takeover.State(rawValue: takeover.plain("state")) {
-        case .ready?: "\(node) is ready for \(subjects)"
-        case .impossible?: "\(node) is not ready for \(subjects). \(takeover.plain("reason"))"
-        case .unproved?, nil:
-            "\(node) is not shown to be ready for \(subjects); not checked: \(takeover.plain("reason"))"
+    /// Backups with the same outlook share its lines.
+    private func lines(about takeovers: [Takeover]) -> [String] {
+        var outlooks: [TakeoverOutlook] = []
+        for takeover in takeovers where !outlooks.contains(takeover.outlook) { outlooks.append(takeover.outlook) }
+        return outlooks.flatMap { outlook in
+            takeovers.filter { $0.outlook == outlook }.map(\.sentence)
+                + (outlook.survivors.isEmpty ? [] : ["  would keep \(outlook.survivors.listed)"])
+                + outlook.losses.map { "  would lose \($0)" }
+                + (outlook.unchecked.isEmpty ? [] : ["  not checked: \(outlook.unchecked.listed)"])
         }
     }
 

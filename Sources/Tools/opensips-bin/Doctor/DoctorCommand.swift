@@ -48,7 +48,7 @@ struct DoctorCommand: Joining {
             bin_doctor_findings has the number of findings by rule and severity.
 
             Exit status: 0 nothing is wrong, 1 a file could not be read or contains no cluster, a server could not be asked or a signal came, \
-            2 wrong usage, 3 something is wrong.
+            2 wrong usage, 3 something is wrong. The notices known-bugs and declared-owner do not count.
             """)
 
     @Argument(
@@ -176,7 +176,7 @@ struct DoctorCommand: Joining {
                     + "A failed link is silent for node_timeout, 60 s by default: record for two minutes, with all attempts to connect"
             )
         }
-        let findings = results.findings
+        let findings = results.findings.filter { !$0.has(.advice) }
         if captures.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
             throw CommandFailure("cannot observe the cluster: no server answers")
         }
@@ -203,9 +203,10 @@ struct DoctorCommand: Joining {
                 for line in finding.lines { output.append("\(line)\n") }
             }
         }
-        if findings.isEmpty, !json, !ledger { output.append("\(summary.printableLines)\n") }
+        let isClean = findings.allSatisfy { $0.has(.advice) }
+        if isClean, !json, !ledger { output.append("\(findings.isEmpty ? "" : "\n")\(summary.printableLines)\n") }
         output.flush()
         for spot in blindSpots { Terminal.complain(notChecked: spot) }
-        if !findings.isEmpty { throw ExitCode(3) }
+        if !isClean { throw ExitCode(3) }
     }
 }

@@ -230,6 +230,8 @@ public struct LiveClusterObserver: Sendable {
         if live.restarts[id, default: ServerRestarts()].note(examination, at: time) {
             heardLinks = []
             noteLinks(live.isPassive ? noteListedNodes() : [:])
+            packets.forgetSettings(of: id)
+            successor.forgetSettings(of: id)
         }
         if live.examined[id]?.add(examination, at: time) == nil {
             live.examined[id] = ExaminedServer(examination, at: time)
@@ -290,8 +292,9 @@ public struct LiveClusterObserver: Sendable {
 
     /// Replaces what the contacts of the nodes show about their sockets.
     package mutating func note(contactsOf data: ClusterData) {
-        live.socketlessPhones = [:]
+        (live.socketlessPhones, live.connectedPhones) = ([:], [:])
         for node in data.nodes {
+            live.connectedPhones[node.id] = ConnectedPhones(on: node, at: data.time.secondsSinceEpoch)
             live.socketlessPhones[node.id] = SocketlessPhones(
                 on: node, among: data.nodes, at: data.time.secondsSinceEpoch)
         }

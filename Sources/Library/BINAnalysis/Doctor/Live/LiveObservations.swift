@@ -94,6 +94,7 @@ public struct LiveObservations: Sendable {
     var recordSockets = RecordSockets()
     /// The result of the latest comparison, by node id.
     var socketlessPhones: [Int32: SocketlessPhones] = [:]
+    var connectedPhones: [Int32: ConnectedPhones] = [:]
     /// The sharing tags that agents move, without their cluster, each with the floating address that they keep for it.
     var movedTags: [String: IPAddress?] = [:]
     /// The servers that call all their links Down. That was sudden if the link to their own agent fell together with the others.

@@ -30,7 +30,8 @@ extension LogReview {
     private static let findingLimit = 64
 
     /// Returns one finding for each cause, in the order of the log, and then the errors that are not explained.
-    package func findings(at time: CaptureTime) -> [Finding] {
+    /// - Parameter crashes: the sentences about known bugs for the remedy of a crash.
+    package func findings(at time: CaptureTime, crashes: String = "") -> [Finding] {
         guard isOfServer else { return [] }
         var causes = causes
         var unknown: [(origin: String, sample: LogGroups.Sample)] = []
@@ -43,6 +44,9 @@ extension LogReview {
             if origin != LogLine.script { causes[index].samples.append(sample) }
         }
         var known = causes.map { finding(for: $0, at: time) }
+        for index in known.indices where known[index].isOf(.serverCrash) {
+            known[index].remedy = crashes + known[index].remedy
+        }
         while known.count > Self.findingLimit, let least = known.map(\.severity).min(),
             let index = known.lastIndex(where: { $0.severity == least })
         {
@@ -142,12 +146,22 @@ extension LogReview {
         } else if message.part == .other, let reason, reason.message.rule?.isSame(as: .tlsFailure) == true {
             finding.remedy = reason.message.nextStep
         }
-        if cause.isOver {
+        if hasSurvived(cause) {
+            finding.effect =
+                "The server runs all the same, but without what this line names, such as the link to that node."
+        } else if cause.isOver || message.topic == .start && lastSignOfRunning > cause.lastLine {
             end(&finding, of: message.topic)
         } else if message.topic == .link, !showsEndings {
             finding.addToRemedy("The link may have come up since: a log shows that only with log_level 3.")
         }
         return finding
+    }
+
+    /// Returns whether the server went on running after an error that usually ends its start. The core reports each real failure.
+    private func hasSurvived(_ cause: Cause) -> Bool {
+        let lines = cause.groups.flatMap { [$0.sample] + $0.consequences }.map(\.line)
+        return cause.head.message.topic == .start && lastSignOfRunning > cause.lastLine && lastStart < cause.lastLine
+            && !lines.contains { $0.origin.hasPrefix("core:") }
     }
 
     private func end(_ finding: inout Finding, of topic: LogMessage.Topic?) {

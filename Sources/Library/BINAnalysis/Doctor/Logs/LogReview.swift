@@ -1,3 +1,5 @@
+import BINMessages
+
 /// Explains one log of a server, in bounded memory.
 ///
 /// It reads the lines of standard error, syslog, the journal and containers, also as JSON, and lines that were copied
@@ -11,6 +13,13 @@ package struct LogReview: Sendable {
     private(set) var groups = LogGroups()
     /// The last line that is a known message and no fault.
     private(set) var lastRoutine: LogEntry?
+    /// The last line that begins a start of the server, and the last one that only a running server writes.
+    private(set) var lastStart = 0
+    private(set) var lastSignOfRunning = 0
+    /// The release of the latest start.
+    private(set) var release: Release?
+    /// The modules that have written a line.
+    private(set) var modules: Set<String> = []
     private var hasKnownText = false
     private var reader = LogReader()
     /// The failed connections that a process may still be reporting, by its id.
@@ -34,7 +43,28 @@ package struct LogReview: Sendable {
         closeReports()
     }
 
+    private static let runningOrigins = LogOrigins(
+        "clusterer:bin_rcv_* clusterer:handle_* clusterer:do_action_* clusterer:*_timer")
+
+    /// Notes what a line tells about the server itself.
+    private mutating func noteServer(in line: LogLine) {
+        if modules.count < 256 { modules.insert(String(line.origin.prefix { $0 != ":" })) }
+        if line.origin == "core:main", line.text.starts(with: "version: opensips ".utf8) {
+            let words = String(decoding: line.text.prefix(60), as: UTF8.self).split(separator: " ")
+            release = words.dropFirst(2).first.flatMap { Release($0.prefix { $0 != "-" }) }
+            lastStart = line.number
+        } else if line.origin == "clusterer:mod_init", line.level == .info {
+            lastStart = line.number
+        } else if line.origin == "core:daemonize"
+            ? line.text.suffix(6).elementsEqual("with 0".utf8)
+            : line.origin.hasPrefix("clusterer:") && Self.runningOrigins.contains(line.origin)
+        {
+            lastSignOfRunning = line.number
+        }
+    }
+
     private mutating func add(_ line: LogLine) {
+        noteServer(in: line)
         if line.level == .info, line.origin.hasPrefix("clusterer:") || line.origin.hasPrefix("core:sig") {
             showsEndings = true
         }

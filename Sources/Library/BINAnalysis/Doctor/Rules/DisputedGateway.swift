@@ -2,7 +2,7 @@ import BINCapture
 
 extension DiagnosticRule {
     static let disputedGateway: Self = Self(
-        "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
             Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. \
             Each replicates its own, and so overrules the other.

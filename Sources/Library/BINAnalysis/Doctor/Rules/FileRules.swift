@@ -19,6 +19,17 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
+    static let declaredOwner: Self = Self(
+        "declared-owner", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [.advice],
+        explanation: """
+            A configuration declares a sharing tag as active, so each start of that server takes the tag from its owner.
+
+            The floating address does not move with it, and the former owner can delete its running calls.
+
+            Declare the tag as backup on all nodes.
+            """
+    ) { _ in [] }
+
     static let replicationError: Self = Self(
         "replication-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """

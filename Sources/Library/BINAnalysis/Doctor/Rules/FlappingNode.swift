@@ -51,7 +51,7 @@ extension DiagnosticRule {
                     + "\(period) s, and returned each time.",
                 effect:
                     "Phones and calls of \(cluster.name(node)) wait meanwhile. Changes on other nodes are lost there.",
-                evidence: times.prefix(6).map {
+                evidence: times.suffix(6).map {
                     Finding.Evidence(
                         $0.lowerBound, pair,
                         "PING answered after \(String(tenths: $0.upperBound.seconds(since: $0.lowerBound))) s")

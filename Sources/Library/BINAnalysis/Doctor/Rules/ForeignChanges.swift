@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let foreignChanges: Self = Self(
-        "foreign-changes", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        "foreign-changes", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
             A node removes or changes phones that registered elsewhere, although no phone registers there. All nodes obey, so \
             their data stay equal, and are wrong.
@@ -22,7 +22,8 @@ extension DiagnosticRule {
                 attempts.map { (attempts: $0, verb: verb) }
             }
             let returns =
-                seen.returns > 0 ? [Finding.Evidence(cluster.end, nil, "\(seen.returns) of them registered again")] : []
+                seen.returns > 0
+                ? [Finding.Evidence(untimed: "\(seen.returns) of them registered again", at: cluster.end)] : []
             return Finding(
                 .foreignChanges, seen.returns > 0 ? .critical : .warning,
                 Finding.Place(node: node, capability: CapabilityName.contacts),

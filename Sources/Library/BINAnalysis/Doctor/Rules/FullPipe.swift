@@ -3,7 +3,7 @@ import BINMessages
 
 extension DiagnosticRule {
     static let fullPipe: Self = Self(
-        "full-pipe", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
+        "full-pipe", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [.ofPast],
         explanation: """
             A shared rate-limit pipe gets more requests than its limit allows, interval after interval. Packets do not \
             have the interval; it shows in how often the counts change.

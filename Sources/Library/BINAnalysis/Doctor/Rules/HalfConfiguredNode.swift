@@ -1,6 +1,7 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ServerFacts
 
 extension DiagnosticRule {
     static let halfConfiguredNode: Self = Self(
@@ -29,7 +30,7 @@ extension DiagnosticRule {
             else { return nil }
             let number = cluster.links.keys.min() ?? 1
             return finding(
-                pair, in: number, since: missing.since, isForgotten: false,
+                pair, in: number, since: missing.since, isForgotten: false, isUnlisted: true,
                 [Finding.Evidence(server.time, pair, "clusterer_list on node \(pair.from) lacks node \(pair.to)")],
                 cluster)
         }
@@ -47,7 +48,7 @@ extension DiagnosticRule {
                 cluster.connections[place]?.refused == nil, cluster.connections[place]?.unanswered == nil
             else { return nil }
             return finding(
-                place, in: number, since: pings.first, isForgotten: cluster.hasSent(place),
+                place, in: number, since: pings.first, isForgotten: cluster.hasSent(place), isUnlisted: false,
                 pings.firstAndLast(link, "PING without PONG")
                     + [Finding.Evidence(cluster.end, place, "no packet since then")], cluster)
         }
@@ -56,16 +57,14 @@ extension DiagnosticRule {
     /// - Parameters:
     ///   - place: the node that ignores another one, and that other node.
     ///   - isForgotten: whether the node once knew the other one.
+    ///   - isUnlisted: whether the node's own list lacks the other one. Packets cannot show that.
     private static func finding(
-        _ place: NodePair, in number: Int32, since: CaptureTime, isForgotten: Bool, _ evidence: [Finding.Evidence],
+        _ place: NodePair, in number: Int32, since: CaptureTime, isForgotten: Bool, isUnlisted: Bool,
+        _ evidence: [Finding.Evidence],
         _ cluster: ObservedCluster
     ) -> Finding {
         let (node, link) = (place.from, place.reversed)
-        // A server refuses its whole table if one row has a placeholder.
-        let url =
-            cluster.live.url(of: link.from)?.description
-            ?? cluster.nodes[link.from]?.address.map { _ in cluster.url(of: link.from) }
-        return Finding(
+        var finding = Finding(
             .halfConfiguredNode, .critical, Finding.Place(node: node, link: place), since: since,
             summary:
                 "\(cluster.name(node).capitalizedFirst) "
@@ -78,12 +77,46 @@ extension DiagnosticRule {
             effect:
                 "Phones and calls of \(cluster.name(node)) are missing on "
                 + "\(cluster.name(link.from)), and the other way round.",
-            evidence: evidence,
-            remedy:
-                "Add \(cluster.name(link.from)) to the table clusterer that \(cluster.name(node)) "
-                + "reads, or correct its URL if it is there, and reload the table. Then sync the contacts on both nodes:",
-            commands: url.map {
-                ["INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\($0)');"]
-            } ?? [], calls: [.reloadNodes, .syncPhones])
+            evidence: evidence, remedy: "")
+        let (own, other, hasTable) = (cluster.name(node), cluster.name(link.from), cluster.hasTable(node))
+        guard isUnlisted else {
+            finding.remedy =
+                "See whether \(own) lists \(other), as enabled and with the right URL. If it does, its answers are lost on the "
+                + "way. Otherwise correct \(hasTable == false ? "its neighbor_node_info, and restart it" : "the table clusterer that it reads, and reload the table"). "
+                + "Run this on \(own):"
+            finding.calls = [.listNodes]
+            return finding
+        }
+        // A server refuses its whole table if one row has a placeholder.
+        let url =
+            cluster.live.url(of: link.from)?.description
+            ?? cluster.nodes[link.from]?.address.map { _ in cluster.url(of: link.from) }
+        guard hasTable != false else {
+            let entry = url.map { "cluster_id=\(number), node_id=\(link.from), url=\($0)" }
+            finding.remedy = "Add \(other) to the settings of \(own), and restart it. \(cluster.restartLoss(of: node))"
+            finding.commands = entry.map { [SettingsFault.line("clusterer", "neighbor_node_info", $0)] } ?? []
+            return finding
+        }
+        finding.remedy =
+            "Add \(other) to the table clusterer that \(own) reads, or correct its URL if it is there, and reload the "
+            + "table. Then sync the contacts on both nodes:"
+        finding.commands =
+            url.map { ["INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\($0)');"] }
+            ?? []
+        finding.calls = [.reloadNodes, .syncPhones]
+        return finding
+    }
+}
+
+extension ObservedCluster {
+    /// Returns whether a server has its nodes from the table clusterer; nil if that is unknown.
+    /// - Parameter node: nil for all servers, if they agree.
+    func hasTable(_ node: Int32?) -> Bool? {
+        let reported = live.servers.filter { $0.key == node ?? $0.key }.values.compactMap(\.hasTable)
+        let written = configurations.filter { $0.node == node ?? $0.node && !$0.isNewer }.compactMap(\.listsNodes).map {
+            !$0
+        }
+        let answers = Set(reported.isEmpty ? written : reported)
+        return answers.count == 1 ? answers.first : nil
     }
 }

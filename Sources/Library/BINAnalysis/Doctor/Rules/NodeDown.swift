@@ -190,11 +190,20 @@ extension DiagnosticRule {
             result.severity = .warning
             result.effect =
                 "If it is a server, phones cannot register there. None if it is an idle tool, or a member of failover."
-            result.remedy =
-                "If it is gone for good, remove it from the settings or the table clusterer. Otherwise look at it:"
+            result.remedy = retirement(of: id, in: cluster) + " Otherwise look at it:"
             (result.commands, result.calls) = (["systemctl status opensips"], [])
             return result
         }
+    }
+
+    /// Returns how to remove a node that is gone for good. That is no command of the remedy, because those are copied.
+    private static func retirement(of node: Int32?, in cluster: ObservedCluster) -> String {
+        let table =
+            "delete its row\(node.map { " with node_id \($0)" } ?? "") in the table clusterer, and reload the table"
+        let settings =
+            "delete its neighbor_node_info, and run clusterer_remove_node (from 4.0 on: clusterer:remove_node)"
+        let steps = cluster.hasTable(nil).map { $0 ? table : settings } ?? "\(table); without a table, \(settings)"
+        return "If it is retired, remove it on the other nodes: \(steps)."
     }
 
     /// The way in which a node fails to answer.
@@ -237,7 +246,8 @@ extension DiagnosticRule {
             .nodeDown, .critical, Finding.Place(node: node), since: since,
             summary: "\(name.capitalizedFirst) \(state).",
             effect: "Phones cannot register there, and its calls have lost their server. The other nodes keep copies.",
-            evidence: evidence, remedy: remedy + " Look at its state:", commands: ["systemctl status opensips"],
+            evidence: evidence, remedy: "\(remedy) \(retirement(of: node, in: cluster)) Look at its state:",
+            commands: ["systemctl status opensips"],
             calls: sign == .hanging ? [.listNodes] : [])
         if sign == .silence {
             finding.effect =
@@ -253,7 +263,8 @@ extension DiagnosticRule {
         if isServer { return finding }
         finding.severity = .notice
         finding.effect = "None if it was a tool, such as opensips-bin. If it is a server, phones cannot register there."
-        if let node {
+        // Servers with a table refuse the command.
+        if let node, cluster.hasTable(nil) != true {
             finding.remedy =
                 "If it is a server, look at its state. If it left for good, delete its row in the table clusterer and "
                 + "reload. Servers without that table forget it with:"

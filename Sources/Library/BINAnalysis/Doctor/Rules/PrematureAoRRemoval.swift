@@ -4,7 +4,8 @@ import BINWire
 
 extension DiagnosticRule {
     static let prematureAoRRemoval: Self = Self(
-        "premature-aor-removal", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        "premature-aor-removal", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential,
+        traits: [.ofPast],
         consequences: [.differentData],
         explanation: """
             A phone is called in the instant in which it registers, and disappears on all nodes. Its node sends the name of \
@@ -27,7 +28,7 @@ extension DiagnosticRule {
                     "\(count.counted("phone")) disappeared right after registration, because another "
                     + "node removed \(count == 1 ? "it" : "them").",
                 effect: "These phones cannot be reached until they register again.",
-                evidence: cluster.prematureRemovals.prefix(3).flatMap { removal in
+                evidence: cluster.prematureRemovals.suffix(3).flatMap { removal in
                     [
                         Finding.Evidence(
                             removal.registered, nil, "\(cluster.name(removal.registrar)) registers \"\(removal.aor)\""),

@@ -36,8 +36,8 @@ extension DiagnosticRule {
                     "\(cluster.name(id).capitalizedFirst) starts again and again: \(recent.count) times in "
                     + "\(Int(last.seconds(since: first).rounded())) s.",
                 effect: "Its requests in progress fail each time, and another node must send it all data.",
-                evidence: recent.prefix(6).map { Finding.Evidence($0, nil, sign) },
-                remedy: "Find out on \(cluster.name(id)) why the server ends:",
+                evidence: recent.suffix(6).map { Finding.Evidence($0, nil, sign) },
+                remedy: cluster.knownCrashes(of: id) + "Find out on \(cluster.name(id)) why the server ends:",
                 commands: ["journalctl -u opensips --since -1h", "coredumpctl list opensips"])
         }
     }

@@ -38,7 +38,26 @@ struct FloatingAddress: Sendable {
     var holders: [Int32] { states.filter { $1 != .missing }.keys.sorted() }
 }
 
+/// A floating address, and the nodes whose hosts are known to have it.
+package struct AddressOwner: Hashable, Sendable {
+    package let address: IPAddress
+    /// The sharing tag with which the agents move the address, without its cluster.
+    package let tag: String?
+    package let nodes: [Int32]
+}
+
 extension ObservedCluster {
+    /// The floating addresses, including those that the agents move although no server names them.
+    var addressOwners: [AddressOwner] {
+        let moved = Dictionary(
+            live.movedTags.compactMap { tag, address in address.map { ($0, tag) } }, uniquingKeysWith: min)
+        return Set(floatingAddresses.map(\.address)).union(moved.keys).sorted { $0.isBefore($1) }.map { address in
+            let states = live.hosts.states.compactMapValues { $0[address] }
+            return AddressOwner(
+                address: address, tag: moved[address], nodes: FloatingAddress(address: address, states: states).holders)
+        }
+    }
+
     /// Whether the host of the local server has the addresses of its sockets; nil if that is unknown.
     package var addressesOfHere: [IPAddress: AddressState]? { live.localNode.flatMap { live.hosts.states[$0] } }
 

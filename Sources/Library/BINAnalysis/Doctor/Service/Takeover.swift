@@ -12,6 +12,20 @@ package struct Takeover: Hashable, Sendable {
     package let state: State
     /// The summary of a finding, or a phrase after "not checked"; nil if the backup is ready.
     package let reason: String?
+    package let outlook: TakeoverOutlook
+
+    package init(node: Int32, subjects: [String], state: State, reason: String?, outlook: TakeoverOutlook) {
+        (self.node, self.subjects, self.state, self.reason, self.outlook) = (node, subjects, state, reason, outlook)
+    }
+
+    package var sentence: String {
+        let subjects = subjects.listed(atMost: 4)
+        return switch state {
+        case .ready: "node \(node) is ready for \(subjects)"
+        case .impossible: "node \(node) is not ready for \(subjects). \(reason ?? "")"
+        case .unproved: "node \(node) is not shown to be ready for \(subjects); not checked: \(reason ?? "")"
+        }
+    }
 }
 
 extension ObservedCluster {
@@ -22,10 +36,14 @@ extension ObservedCluster {
         let faults = picture.findings.filter { $0.severity > .notice }
         return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
             let missing = addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
-            let subjects = server.tags.filter { !$1 }.keys.sorted() + missing
+            let subjects = ownTags(of: id).filter { server.tags[$0] == false }.sorted() + missing
             guard !subjects.isEmpty else { return nil }
+            let outlook = TakeoverOutlook(of: id, in: self, picture.verdict)
             if let fault = faults.first(where: { $0.hindersTakeover(by: id) }) {
-                return Takeover(node: id, subjects: subjects, state: .impossible, reason: fault.summary)
+                // The fault may cost anything, so nothing is said to survive.
+                return Takeover(
+                    node: id, subjects: subjects, state: .impossible, reason: fault.summary,
+                    outlook: TakeoverOutlook(losses: outlook.losses))
             }
             let unknown = neededSockets(of: id).first { sockets(of: id)?.has($0.name) == nil }
             // Only its file shows whether a backup leaves the work that needs the address to the owner.
@@ -34,7 +52,20 @@ extension ObservedCluster {
                 picture.blindSpots.first
                 ?? (isUnread ? "the work of node \(id) as a backup, which only its configuration can show" : nil)
                 ?? unknown.map { "whether node \(id) has the socket \($0.name), which only its configuration can show" }
-            return Takeover(node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt)
+            return Takeover(
+                node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt, outlook: outlook)
+        }
+    }
+
+    /// Returns the sharing tags that a server may take. It also learns of the tags of other sites, which only those declare.
+    func ownTags(of node: Int32) -> Set<String> {
+        let known = Set((live.servers[node]?.tags ?? [:]).keys)
+        guard let declared = configurations.first(where: { $0.node == node })?.tags, !declared.isEmpty else {
+            return known
+        }
+        return known.filter { tag in
+            declared[tag] != nil || live.servers[node]?.tags[tag] == true
+                || configurations.count { $0.knownTags[tag] != nil } < 2
         }
     }
 }

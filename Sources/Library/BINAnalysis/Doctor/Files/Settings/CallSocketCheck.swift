@@ -13,9 +13,18 @@ struct CallSocketCheck: SettingsCheck {
         let calls = SharedData.named(CapabilityName.dialogs)
         let servers = files.filter { calls.flatMap($0.cluster) != 0 && $0.shares("dialog") }.suffix(16)
         let all = servers.reversed().flatMap { sender in
-            servers.filter { $0 != sender }.compactMap { finding(from: sender, to: $0) }
+            servers.filter { $0 != sender && mayTakeOver($0, from: sender) }.compactMap {
+                finding(from: sender, to: $0)
+            }
         }
         return Array(all.filter { $0.severity == all.map(\.severity).max() }.prefix(1))
+    }
+
+    /// Returns false if the servers are at different sites: the sender has a backup, and shares no tag with the receiver.
+    private func mayTakeOver(_ receiver: ServerSettings, from sender: ServerSettings) -> Bool {
+        func sharesTag(_ file: ServerSettings) -> Bool { file.knownTags.keys.contains { sender.knownTags[$0] != nil } }
+        return receiver.tags?.isEmpty != false || sharesTag(receiver)
+            || !files.contains { $0 != sender && sharesTag($0) }
     }
 
     private func sockets(_ file: ServerSettings) -> [ServerSettings.Socket] {

@@ -6,7 +6,9 @@ import ServerFacts
 struct DifferenceCheck: SettingsCheck {
     let cluster: ObservedCluster
 
-    var findings: [Finding] { modules(in: files, isAssumed: false) + values(in: files, isAssumed: false) + timers }
+    var findings: [Finding] {
+        modules(in: files, isAssumed: false) + values(in: files, isAssumed: false) + timers + findings(of: deafModules)
+    }
 
     var likelyFindings: [Finding] {
         func subject(_ finding: Finding) -> Substring {
@@ -29,9 +31,43 @@ struct DifferenceCheck: SettingsCheck {
 
     /// Returns the name of a parameter in the release of some files.
     private static func spelling(of parameter: String, _ module: String, in files: [ServerSettings]) -> String {
-        let former = SharedSetting.formerKeys.first { $0.value == "\(module).\(parameter)" }?.key
-        guard let former, files.allSatisfy({ $0.isBefore(3, 0) == true }) else { return parameter }
-        return String(former.dropFirst(module.count + 1))
+        guard files.allSatisfy({ $0.isBefore(3, 0) == true }) else { return parameter }
+        let release = files.allSatisfy { $0.isBefore(2, 4) == true } ? Release(2, 3, 6) : Release(2, 4, 11)
+        let former = ModuleParameter.all(of: module, in: release).first {
+            SharedSetting.formerKeys[$0.key] == "\(module).\(parameter)"
+        }
+        return former?.name ?? parameter
+    }
+
+    /// Returns the modules of 2.2 or 2.3 that do not accept the packets which another node sends.
+    private func deafModules(in file: ServerSettings) -> [SettingsFault] {
+        guard file.isBefore(2, 4) == true else { return [] }
+        return SharedData.all.compactMap { data in
+            guard
+                let key = SharedSetting.acceptKeys.first(where: {
+                    $1 == "\(data.module).\(data.clusterParameter ?? "")"
+                })?.key,
+                file.loads(data.module), file.number(key, default: 0) == 0,
+                let id = files.filter({ $0 != file }).compactMap({ $0.cluster(of: data) }).first(where: { $0 > 0 })
+            else { return nil }
+            let parameter = String(key.dropFirst(data.module.count + 1))
+            return SettingsFault(
+                severity: data.isVital ? .critical : .warning, capability: data.capability,
+                text: "\(data.module) has no \(parameter), so it drops the \(data.noun) of other nodes",
+                effect: "There, \(data.loss).", remedy: "Set this, and restart:",
+                commands: [SettingsFault.line(data.module, parameter, "\(id)")])
+        }
+    }
+
+    /// Returns whether each group of servers is a site with a sharing tag of its own.
+    private static func areSites(_ sides: [(value: String, files: [ServerSettings])]) -> Bool {
+        sides.allSatisfy { tag, files in
+            let others = sides.filter { $0.value != tag }.flatMap(\.files)
+            let addresses = Set(files.flatMap(\.movableSockets).map(\.address))
+            func declares(_ file: ServerSettings) -> Bool { file.knownTags.keys.contains { $0.hasPrefix(tag + "/") } }
+            return !tag.isEmpty && addresses.isDisjoint(with: others.flatMap(\.movableSockets).map(\.address))
+                && (files.count > 1 || files.allSatisfy(declares) && !others.contains(where: declares))
+        }
     }
 
     /// The modules that share their data on some servers, and on others not, or in another cluster.
@@ -81,7 +117,8 @@ struct DifferenceCheck: SettingsCheck {
                 isAssumed ? $0.0.mayShare(setting.module) : $0.0.shares(setting.module)
             }
             let sides = sides(setting.values(in: sharing.map(\.1)))
-            guard sides.count > 1 else { return nil }
+            let namesTag = SharedSetting.tagKeys.contains(setting.key) || setting.key == "usrloc.ha_shtag"
+            guard sides.count > 1, !(namesTag && Self.areSites(sides)) else { return nil }
             let shown = sides.enumerated().map { index, side in
                 (
                     text: setting.isSecret ? "secret \(index + 1)" : side.value.isEmpty ? "none" : side.value,

@@ -56,18 +56,9 @@ struct DutyCheck: SettingsCheck {
 
     /// Returns the SIP sockets whose address another server has, too, although only one host can have it.
     private func floatingSockets(of file: ServerSettings) -> [Socket] {
-        func hosts(_ file: ServerSettings) -> [Socket] {
-            let sockets = file.knownSockets.filter(\.isSIP)
-            let anycast = Set(sockets.filter(\.isAnycast).map(\.host))
-            // A name without a dot can be an interface.
-            return sockets.filter { socket in
-                !anycast.contains(socket.host) && !socket.isWildcard
-                    && socket.ip.map { !$0.isLoopback } ?? socket.host.contains(".")
-            }
-        }
         // Servers on one host differ in their ports.
-        let others = Set(files.filter { $0 != file }.flatMap(hosts).map(\.address))
-        return hosts(file).filter { others.contains($0.address) }
+        let others = Set(files.filter { $0 != file }.flatMap(\.movableSockets).map(\.address))
+        return file.movableSockets.filter { others.contains($0.address) }
     }
 
     /// Returns the pings and probes that another server sends as the owner, and that this one would not send.
@@ -128,6 +119,9 @@ struct DutyCheck: SettingsCheck {
             return ownership.isEmpty ? [] : [Duty(fault: fault)]
         }
         guard mode == "cooperation" || mode == "ownership" && file.uses(.untaggedPhones) == true else { return [] }
+        if arePingsSwitchedByHand {
+            return [Duty(fault: switchedPings(isDivided: mode == "cooperation", ownership, file))]
+        }
         let removes = file.value("nathelper.remove_on_timeout_bflag")?.isEmpty == false
         let effect =
             removes
@@ -144,6 +138,27 @@ struct DutyCheck: SettingsCheck {
             remedy: "Let only the owner of the address ping.\(tagAdvice)",
             commands: ownership + linesToFollow("nathelper", in: file))
         return [Duty(fault: fault, concernsAnyBackup: file.values["nathelper.cluster_sharing_tag"] != nil)]
+    }
+
+    /// Whether `nh_enable_ping` has switched the pings off on all servers but one, which is no backup.
+    private var arePingsSwitchedByHand: Bool {
+        let states = files.compactMap { file in
+            file.node.flatMap { id in cluster.pings(on: id).map { (id: id, isOn: $0) } }
+        }
+        let pinging = states.filter(\.isOn).map(\.id)
+        return states.count == files.count && pinging.count == 1 && files.count > 1
+            && cluster.addressHolder ?? pinging[0] == pinging[0]
+    }
+
+    private func switchedPings(isDivided: Bool, _ ownership: [String], _ file: ServerSettings) -> SettingsFault {
+        SettingsFault(
+            severity: isDivided ? .warning : .notice, capability: CapabilityName.contacts,
+            text: "only nh_enable_ping keeps nathelper from pinging as a backup",
+            effect: (isDivided
+                ? "The owner pings only its share of the phones, because usrloc divides them among the nodes. " : "")
+                + "A restart switches the pings on again, and a takeover does not.",
+            remedy: "Let the sharing tag switch the pings.\(tagAdvice)",
+            commands: ownership + linesToFollow("nathelper", in: file))
     }
 
     private func calls(of file: ServerSettings) -> [Duty] {

@@ -6,7 +6,7 @@ struct FeatureCheck: SettingsCheck {
     let cluster: ObservedCluster
 
     var findings: [Finding] {
-        findings { profiles(of: $0) + pipes(of: $0) + cache(of: $0) + phones(of: $0) + presence(of: $0) }
+        findings { file in [profiles, undeclaredProfiles, pipes, cache, phones, presence, lamps].flatMap { $0(file) } }
     }
 
     private func isOff(_ capability: String, in file: ServerSettings) -> Bool? {
@@ -34,6 +34,43 @@ struct FeatureCheck: SettingsCheck {
                 text: "calls and profiles are shared, but the script has no set_dlg_sharing_tag()",
                 effect: "Each node counts each call, so limits are reached too early.",
                 remedy: "Give each call a sharing tag.")
+        ]
+    }
+
+    /// The suffix is a part of the name by which the script finds a profile.
+    private func undeclaredProfiles(of file: ServerSettings) -> [SettingsFault] {
+        guard file.loads("dialog"), let declared = file.declaredProfiles else { return [] }
+        func stem(_ name: String) -> Substring { name.prefix { $0 != "/" } }
+        // The module load_balancer declares profiles of its own.
+        let used = (file.values[ServerSettings.usedProfiles] ?? []).map { $0.filter { !$0.isWhitespace } }.filter {
+            !$0.hasPrefix("lbX")
+        }
+        return used.filter { !declared.contains($0) }.compactMap { name in
+            let other = declared.first { stem($0) == stem(name) }
+            guard other != nil || name.hasSuffix("/b") else { return nil }
+            return SettingsFault(
+                severity: .warning, capability: CapabilityName.profiles,
+                text:
+                    "the script uses the profile \(name), but dialog \(other.map { "declares it as \($0)" } ?? "does not declare it")",
+                effect: "The function fails in each call, so the calls are not counted, and their limit does not hold.",
+                remedy:
+                    "Write the profile alike, with its suffix, in the script and in profiles_with_value or profiles_no_value."
+            )
+        }
+    }
+
+    private func lamps(of file: ServerSettings) -> [SettingsFault] {
+        guard file.loads("pua_dialoginfo"), isOff(CapabilityName.dialogs, in: file) == false,
+            isOff("pua", in: file) == true,
+            file.isBefore(3, 2) != true
+        else { return [] }
+        return [
+            SettingsFault(
+                severity: .warning, capability: "pua", text: "calls are shared, but pua has no cluster_id",
+                effect: "If a call ends on another node than it began on, its busy lamp stays on.",
+                remedy:
+                    "Give pua a cluster_id, a cluster_sharing_tag, and the same database on all nodes. It saves a call only "
+                    + "after update_period, so set that to a few seconds.")
         ]
     }
 
@@ -81,7 +118,8 @@ struct FeatureCheck: SettingsCheck {
     }
 
     private func phones(of file: ServerSettings) -> [SettingsFault] {
-        guard file.locationMode == "full-sharing", file.value("usrloc.working_mode_preset") == "",
+        guard file.locationMode == "full-sharing", file.isBefore(2, 4) != true,
+            file.value("usrloc.working_mode_preset") == "",
             file.word("usrloc.restart_persistency", default: "none") == "none"
         else { return [] }
         return [

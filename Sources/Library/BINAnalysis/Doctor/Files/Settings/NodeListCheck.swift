@@ -9,7 +9,7 @@ struct NodeListCheck: SettingsCheck {
 
     let cluster: ObservedCluster
 
-    var findings: [Finding] { nodeIDs + transports + urls + seeds }
+    var findings: [Finding] { nodeIDs + transports + urls + seeds + findings(of: ownNeighbour) }
     /// None, because ids and sockets are just what people move into an include for each node.
     var likelyFindings: [Finding] { [] }
 
@@ -38,6 +38,22 @@ struct NodeListCheck: SettingsCheck {
                 remedy: "Give each server its own my_node_id. If the files belong to one server, name only one of them."
             )
         }
+    }
+
+    private func ownNeighbour(in file: ServerSettings) -> [SettingsFault] {
+        guard let entry = file.ownNeighbours.last(where: { file.owns($0) != false }) else { return [] }
+        let losesSeed =
+            !entry.isSeed
+            && file.knownEntries(ServerSettings.ownEntries).contains { $0.isSeed && $0.cluster == entry.cluster }
+        return [
+            SettingsFault(
+                severity: losesSeed ? .warning : .notice,
+                text: "the server is its own neighbour: a neighbor_node_info has its node id",
+                effect: "That entry replaces a my_node_info above it."
+                    + (losesSeed
+                        ? " The server then is no seed, and after a start of all nodes none may ever sync." : ""),
+                remedy: "Remove that neighbor_node_info.")
+        ]
     }
 
     /// The servers whose BIN socket is missing, or of no use to the others.
@@ -82,7 +98,7 @@ struct NodeListCheck: SettingsCheck {
         files.flatMap { file in
             file.knownEntries(ServerSettings.otherEntries).compactMap { entry -> Finding? in
                 guard let url = entry.url, let node = entry.node, case let peers = files.filter({ $0.node == node }),
-                    peers.count == 1,
+                    peers.count == 1, node != file.node,
                     file.node.flatMap({ cluster.live.servers[$0]?.link(to: node) }) != .up,
                     let severity = misses(url, peers[0])
                 else { return nil }
@@ -124,7 +140,7 @@ struct NodeListCheck: SettingsCheck {
         (file.possibleSockets ?? file.knownSockets).filter(\.isBIN).map(\.text).listed(atMost: 4)
     }
 
-    /// The servers that no other one knows, and that know none.
+    /// Findings for servers that list no peer, and that no peer lists.
     private var strangers: [Finding] {
         let known = files.filter { $0.nodes != nil && $0.node != nil }
         guard known.count == files.count, files.count > 1, areComplete, cluster.live.servers.isEmpty else { return [] }

@@ -22,6 +22,15 @@ struct SettingsFault: Hashable {
     var remedy: String
     var commands: [String] = []
 
+    static let refusalEffect = "The server does not start with this file."
+
+    /// Returns a fault with which the server does not start.
+    static func refusal(_ text: String, _ remedy: String, capability: String? = nil) -> SettingsFault {
+        SettingsFault(
+            severity: .critical, capability: capability, text: text, effect: refusalEffect,
+            remedy: remedy + " Do not stop a running server before that.")
+    }
+
     /// Returns the line that sets a parameter.
     static func line(_ module: String, _ parameter: String, _ value: String) -> String {
         "modparam(\"\(module)\", \"\(parameter)\", \(Int32(value) == nil ? "\"\(value)\"" : value))"
@@ -76,7 +85,7 @@ extension SettingsCheck {
             var result = finding(
                 .wrongSetting, fault.severity, owners.map { ($0, fault.text) }, capability: fault.capability,
                 summary: "On \(names(owners)), \(fault.text).", effect: fault.effect, remedy: fault.remedy,
-                commands: fault.commands)
+                commands: fault.commands.filter { line in !owners.allSatisfy { $0.has(line: line) } })
             if owners.count == files.count, files.count > 1 { result.place.node = nil }
             return result
         }
@@ -87,6 +96,27 @@ extension SettingsCheck {
         guard let read = file.node.flatMap({ cluster.live.examined[$0]?.latest.settings }) else { return false }
         return !file.isNewer && read.file == file.file
             && read.values[ServerSettings.sockets] == file.values[ServerSettings.sockets]
+    }
+}
+
+extension ServerSettings {
+    /// Returns whether the file already has a line of ``SettingsFault/line(_:_:_:)``, so that adding it would change nothing.
+    fileprivate func has(line: String) -> Bool {
+        values.contains { key, values in
+            let parts = key.split(separator: ".").map(String.init)
+            return parts.count == 2 && values.last.map { SettingsFault.line(parts[0], parts[1], $0) } == line
+        }
+    }
+
+    /// The SIP sockets whose address can move between hosts.
+    var movableSockets: [Socket] {
+        let sockets = knownSockets.filter(\.isSIP)
+        let anycast = Set(sockets.filter(\.isAnycast).map(\.host))
+        // A name without a dot can be an interface.
+        return sockets.filter { socket in
+            !anycast.contains(socket.host) && !socket.isWildcard
+                && socket.ip.map { !$0.isLoopback } ?? socket.host.contains(".")
+        }
     }
 }
 

@@ -6,8 +6,7 @@ struct SettingsReview {
     private static var checks: [any SettingsCheck.Type] {
         [
             NodeListCheck.self, StartCheck.self, TagCheck.self, DifferenceCheck.self, AnycastCheck.self,
-            FeatureCheck.self,
-            DutyCheck.self,
+            FeatureCheck.self, DutyCheck.self, ParameterCheck.self, DatabaseCheck.self,
         ]
     }
 

@@ -23,33 +23,25 @@ struct StartCheck: SettingsCheck {
     var findings: [Finding] {
         findings { file in
             let order = file.orderFaults.map(fault)
-            guard !runs(file) else { return order.filter { $0.effect != Self.effect } }
-            return order + names(in: file) + words(in: file) + entries(in: file) + phones(in: file) + tags(in: file)
+            guard !runs(file) else { return order.filter { $0.effect != SettingsFault.refusalEffect } }
+            return order + words(in: file) + entries(in: file) + phones(in: file) + tags(in: file)
         }
-    }
-
-    private static let effect = "The server does not start with this file."
-
-    private func refusal(_ text: String, _ remedy: String, capability: String? = nil) -> SettingsFault {
-        SettingsFault(
-            severity: .critical, capability: capability, text: text, effect: Self.effect,
-            remedy: remedy + " Do not stop a running server before that.")
     }
 
     private func fault(_ fault: ServerSettings.Fault) -> SettingsFault {
         switch fault.kind {
         case .parameterBeforeModule:
-            return refusal(
+            return SettingsFault.refusal(
                 "a modparam of \(fault.subject) stands before the loadmodule of that module",
                 "Move the loadmodule above it.")
         case .missingModule:
-            return refusal(
+            return SettingsFault.refusal(
                 "the settings need the module \(fault.subject), but no loadmodule names it", "Load the module.")
         case .entryBeforeID:
-            return refusal(
+            return SettingsFault.refusal(
                 "my_node_info has no node_id, and no my_node_id stands before it", "Set my_node_id above it.")
         case .entryBeforeSocket:
-            return refusal(
+            return SettingsFault.refusal(
                 "the socket \(fault.subject) stands after my_node_info, which needs it",
                 "Move the socket above my_node_info. The server's message about an unknown parameter is misleading.")
         case .entryBeforeMode:
@@ -59,24 +51,6 @@ struct StartCheck: SettingsCheck {
                 effect: "The server does not start, or does not know those nodes.",
                 remedy: "Move db_mode above my_node_info and neighbor_node_info.")
         }
-    }
-
-    /// Returns the parameters that the release of the server does not have.
-    private func names(in file: ServerSettings) -> [SettingsFault] {
-        let renamed = file.isBefore(3, 0) == false ? file.values[ServerSettings.formerNames] ?? [] : []
-        let early = ["dispatcher", "drouting"].filter {
-            file.isBefore(3, 3) == true && file.values["\($0).cluster_probing_mode"] != nil
-        }
-        return renamed.prefix(1).map { _ in
-            refusal(
-                "the names of 2.4 are in use: \(renamed.listed)",
-                "Write \(renamed.compactMap { SharedSetting.formerKeys[$0] }.listed).")
-        }
-            + early.map {
-                refusal(
-                    "\($0) has a cluster_probing_mode, which exists from 3.3 on",
-                    "Remove it; the sharing tag is enough.")
-            }
     }
 
     private func words(in file: ServerSettings) -> [SettingsFault] {
@@ -93,7 +67,7 @@ struct StartCheck: SettingsCheck {
             guard isRead, let word = file.word(key), !word.isEmpty, Int32(word) == nil, !words.contains(word) else {
                 return nil
             }
-            return refusal(
+            return SettingsFault.refusal(
                 "\(key) has the unknown value \(word.prefix(60))", "Use one of these: \(words.joined(separator: ", "))."
             )
         }
@@ -106,12 +80,20 @@ struct StartCheck: SettingsCheck {
         let sockets = (file.possibleSockets ?? []).filter(\.isBIN)
         // A server without any BIN socket has a finding of its own.
         var found = own.filter { !sockets.isEmpty && file.owns($0) == false }.compactMap(\.url).map { url in
-            refusal(
+            SettingsFault.refusal(
                 "my_node_info has the URL \(url), but no socket is written like that, only \(sockets.map(\.text).listed(atMost: 4))",
                 "Write the same host and port in both, or name the URL after 'as' in the socket.")
         }
         if let node = file.node, let other = own.compactMap(\.node).first(where: { $0 != node }) {
-            found.append(refusal("my_node_id is \(node), but my_node_info has the node_id \(other)", "Use one id."))
+            found.append(
+                SettingsFault.refusal("my_node_id is \(node), but my_node_info has the node_id \(other)", "Use one id.")
+            )
+        }
+        if let url = file.ownNeighbours.first(where: { file.owns($0) == false })?.url {
+            found.append(
+                SettingsFault.refusal(
+                    "a neighbor_node_info has the server's own node id, with the foreign URL \(url)",
+                    "Correct that node_id."))
         }
         guard let clusters = file.clusters else { return found }
         let neighbours = Set(file.knownEntries(ServerSettings.otherEntries).map(\.cluster)).subtracting(clusters)
@@ -126,7 +108,7 @@ struct StartCheck: SettingsCheck {
                 modules.filter { $0.id == id }.map { "\($0.data.clusterParameter ?? "") of \($0.data.module)" }
                 + (neighbours.contains(id) ? ["neighbor_node_info"] : [])
             found.append(
-                refusal(
+                SettingsFault.refusal(
                     "no my_node_info puts the server into cluster \(id), which is named by \(users.listed)",
                     "Correct the id of the cluster, or add a my_node_info for it."))
         }
@@ -165,12 +147,12 @@ struct StartCheck: SettingsCheck {
                     "Set pinging_mode to ownership."
                 ))
         }
-        return found.map { refusal($0.text, $0.remedy, capability: CapabilityName.contacts) }
+        return found.map { SettingsFault.refusal($0.text, $0.remedy, capability: CapabilityName.contacts) }
     }
 
     private func tags(in file: ServerSettings) -> [SettingsFault] {
         let malformed = (file.values["clusterer.sharing_tag"] ?? []).filter { ServerSettings.Tag($0) == nil }.map {
-            refusal(
+            SettingsFault.refusal(
                 "the sharing_tag \($0.prefix(60)) is malformed", "Write NAME/CLUSTER=active or NAME/CLUSTER=backup.")
         }
         let needy = ["dispatcher", "drouting", "pua"].filter { module in
@@ -179,7 +161,7 @@ struct StartCheck: SettingsCheck {
         }
         return malformed
             + needy.map { module in
-                refusal(
+                SettingsFault.refusal(
                     "\(module) has \(module == "pua" ? "a cluster_id" : "the cluster_probing_mode by-shtag"), but no cluster_sharing_tag",
                     "Name the sharing tag.")
             }

@@ -6,7 +6,7 @@ struct TagCheck: SettingsCheck {
     let cluster: ObservedCluster
 
     var findings: [Finding] {
-        owners + findings(of: misnamedTags) + files.reversed().lazy.compactMap(strayTag).prefix(1)
+        owners + soleOwners + findings(of: misnamedTags) + files.reversed().lazy.compactMap(strayTag).prefix(1)
     }
 
     private var declared: [String] { Set(files.flatMap(\.knownTags.keys)).sorted() }
@@ -24,7 +24,29 @@ struct TagCheck: SettingsCheck {
         }
     }
 
-    /// Returns the places that name a tag which is declared with another spelling, or for another cluster.
+    /// One finding for the tags that a single server starts with, and that another one can take over.
+    private var soleOwners: [Finding] {
+        let owners = declared.compactMap { tag -> (file: ServerSettings, tag: String)? in
+            let active = files.filter { $0.knownTags[tag] == true }
+            return active.count == 1 && (files.count == 1 || files.count { $0.knownTags[tag] != nil } > 1)
+                ? (active[0], tag) : nil
+        }
+        guard !owners.isEmpty else { return [] }
+        var result = finding(
+            .declaredOwner, .notice, owners.map { ($0.file, "sharing_tag \($0.tag)=active") },
+            summary: owners.map { "\(name($0.file)) starts as the owner of the sharing tag \($0.tag)" }.listed(
+                atMost: 3) + ".",
+            effect:
+                "After a takeover, its next start takes the tag back at once, without the floating address. Its peer then "
+                + "syncs from it, and deletes the running calls that it has not got yet.",
+            remedy:
+                "Declare the tag as backup on all nodes. Let the agents, or the program that moves the address, activate it."
+        )
+        result.place.node = nil
+        return [result]
+    }
+
+    /// Returns the places that name a tag which is not declared, or is declared with another spelling or for another cluster.
     private func misnamedTags(in file: ServerSettings) -> [SettingsFault] {
         guard file.tags != nil else { return [] }
         let declared = declared
@@ -44,6 +66,14 @@ struct TagCheck: SettingsCheck {
                         text: "\(place) names the sharing tag \(tag), but the declared one is \(near)",
                         effect: effect, remedy: "Spell both alike.")
                 }
+                if !names.contains(tag), isUndeclared(tag, in: file, clusterKey) {
+                    return SettingsFault(
+                        severity: .warning, text: "\(place) names the sharing tag \(tag), which no node declares",
+                        effect:
+                            "The server creates the tag as a backup. Its work is not done until something activates it.",
+                        remedy:
+                            "Declare the tag with sharing_tag of clusterer, and let something activate it on one node.")
+                }
                 guard let id = file.number(clusterKey, default: 0), id > 0, !declared.contains("\(tag)/\(id)"),
                     let other = declared.first(where: { $0.hasPrefix(tag + "/") }),
                     // A tag or a module in a cluster that the server lacks has a finding of its own.
@@ -55,6 +85,15 @@ struct TagCheck: SettingsCheck {
                     effect: effect, remedy: "Declare the tag for cluster \(id), too, and move both together.")
             }
         }
+    }
+
+    /// A running server that has the tag shows that something activates it.
+    private func isUndeclared(_ tag: String, in file: ServerSettings, _ clusterKey: String) -> Bool {
+        let active = cluster.live.servers.values.flatMap { [$0.tags, $0.otherTags].joined() }.filter(\.value)
+        return file.number(clusterKey, default: 0) ?? 0 > 0 && file.isBefore(3, 0) != true
+            && files.allSatisfy { $0.tags != nil }
+            && !active.contains { $0.key.hasPrefix(tag + "/") } && cluster.live.movedTags[tag] == nil
+            && !cluster.tags.keys.contains { $0.hasPrefix(tag + "/") }
     }
 
     /// Returns a finding if a server declares a tag for a cluster that it is not in, or spells one unlike the others.
