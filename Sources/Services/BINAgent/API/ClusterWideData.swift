@@ -7,6 +7,7 @@ import BINReplica
 import BINServices
 import BINSources
 import BINTransport
+import ManagementProtocol
 import NIOHTTP1
 import NIOPosix
 import OpenSIPSBIN
@@ -20,7 +21,11 @@ struct ClusterWideData: ConsoleData {
     func counts() -> [JSONValue] {
         let reports = others.table.act { $0.hosts.filter(\.value.isKnown).mapValues(\.report) }
         return reports.merging([own.node: own.report]) { $1 }.sorted { $0.key < $1.key }.compactMap { id, report in
-            guard let contacts = report.contacts, let dialogs = report.dialogs else { return nil }
+            // The agent's copy is in doubt during a partition, but the statistics of its server are not.
+            let held = report.examination?.holdings
+            guard let contacts = report.contacts ?? held.map({ Int($0.contacts) }),
+                let dialogs = report.dialogs ?? held.map({ Int($0.dialogs) })
+            else { return nil }
             return ["node": .of(id), "contacts": .of(contacts), "dialogs": .of(dialogs), "complete": .bool(true)]
         }
     }

@@ -143,7 +143,7 @@ const refresh = latest(async () => {
   showFindings(diagnosis);
   showView();
   showPlanned();
-  showTags();
+  showGlance(diagnosis);
   showNodes();
   showRates();
   // After a long capture was opened, its data need some seconds more.
@@ -188,6 +188,8 @@ function allLinks() {
   return [...cluster.links, ...unlisted.map(nodes => ({ nodes, observed: false }))];
 }
 
+// A notice is no fault.
+const faults = () => findings.filter(finding => finding.severity !== "notice");
 const noFault = () => isProved ? "No fault found" : "No fault in what was checked";
 
 // An agent shows the cluster as its own host sees it.
@@ -207,7 +209,7 @@ function showPlanned() {
     : kind === "alone" ? `Emergency: ${nodeTitle(node)} owns its tags without a majority`
     : kind === "pause" ? "Failover is paused" : `The rule ${rule} is silenced` + (node === null ? "" : ` on ${nodeTitle(node)}`);
   id("planned").hidden = !orders.length;
-  id("stale").classList.toggle("expected", orders.some(order => order.kind === "drain") && !findings.some(f => f.severity !== "notice"));
+  id("stale").classList.toggle("expected", orders.some(order => order.kind === "drain") && !faults().length);
   update("planned", ...orders.map(order => html("p", {}, html("b", {}, statement(order)),
     order.until ? ` until ${day(order.until)} ${clock(order.until, 5)} UTC` : "", order.reason && ": " + order.reason)));
 }
@@ -219,34 +221,79 @@ function agentState(node) {
   return html("span", { class: "dim", title: other.reason }, other.age === null ? "none" : `unknown for ${ago(other.age)}`);
 }
 
+const verdictClass = () => faults().length ? worst(() => true) : isProved ? "fine" : "unknown";
+
 function showSummary() {
   const running = cluster.nodes.filter(node => node.running).length;
   const states = allLinks().map(linkState);
   const links = ["up", "one-way", "down", "not observed"].map(name => [states.filter(state => state === name).length, name])
     .filter(([count]) => count).map(([count, name]) => `${plural(count, "link")} ${name}`);
   const nodes = running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`;
+  const notices = findings.length - faults().length;
   update("summary", ...!cluster.nodes.length ? ["nothing is known about this moment"] : [
-    html("b", { class: worst(() => true) ?? (isProved ? "fine" : "unknown") }, findings.length ? plural(findings.length, "finding") : noFault()),
-    ["", ...silenced.length ? [`${number(silenced.length)} silenced`] : [], nodes, ...links].join(" · "),
+    html("b", { class: verdictClass() }, faults().length ? plural(faults().length, "finding") : noFault()),
+    ["", ...notices ? [plural(notices, "notice")] : [], ...silenced.length ? [`${number(silenced.length)} silenced`] : [], nodes, ...links].join(" · "),
   ]);
 }
 
 // Captures name a tag with its cluster, such as "vip/1".
 const isTag = (name, other) => name === other || name.replace(/\/\d+$/, "") === other;
 
-function showTags() {
-  const { tags = [], nodes = [] } = presentView()?.failover ?? {};
-  const voter = (node, index) => {
-    const isHeard = nodes.find(other => other.node === node)?.status === "alive";
-    const notes = [isDrained(node) && "drained", !isHeard && "not heard"].filter(Boolean);
-    return [index ? ", " : "", html("span", { class: !isHeard && !isDrained(node) && "warn" }, `node ${node}` + (notes.length ? ` (${notes.join(", ")})` : ""))];
-  };
-  id("duties").hidden = !cluster.tags.length && !tags.length;
-  update("voters", ...tags.map(tag => html("li", { class: "note" }, "The agents move ", html("b", {}, tag.tag),
-    tag.owner === null ? ". No node has its lease" : `. Its owner is ${nodeTitle(tag.owner)}`, ". Voters: ", ...tag.voters.map(voter), ".")));
-  show("tags", ...cluster.tags.map(tag => html("li", { class: "pill " + (worst(where => isTag(tag.name, where.tag)) ?? "") },
-    html("b", {}, tag.name), tag.nodes.length ? " is active on " + tag.nodes.map(nodeTitle).join(" and ") : " is active nowhere")));
+// MARK: At a glance
+
+function showGlance({ notChecked, takeovers = [] }) {
+  id("glance").hidden = !cluster.nodes.length;
+  // The same words as in `opensips-bin status`.
+  const [word, reason] = faults().length ? ["faulty", faults()[0].summary] : isProved ? ["healthy", ""] : ["unproved", `Not checked: ${notChecked[0]}.`];
+  const more = (faults().length || notChecked.length) - 1;
+  update("verdict", html("p", { class: "word " + verdictClass() }, word),
+    html("p", {}, reason, more > 0 ? html("span", { class: "dim" }, ` And ${number(more)} more.`) : null));
+  showOwners();
+  showVoters();
+  showTakeovers(takeovers);
 }
+
+function showOwners() {
+  const leases = presentView()?.failover?.tags ?? [], addresses = cluster.addresses ?? [];
+  const leaseOf = name => leases.find(lease => isTag(name, lease.tag));
+  const holders = nodes => nodes.map(nodeTitle).join(" and ");
+  // The agent cannot see a tag or an address on a host that it does not hear.
+  const nowhere = cluster.view?.others.some(other => !other.known) ? "no node in reach" : "no node";
+  const line = (name, nodes, kind) => html("li", {}, html("b", {}, name), " is on ",
+    html("span", { class: "state " + (kind ?? (nodes.length === 1 ? "" : "unknown")) }, holders(nodes) || nowhere));
+  const owner = name => [leaseOf(name)?.owner ?? []].flat();
+  const names = [...cluster.tags.map(tag => tag.name), ...leases.map(lease => lease.tag).filter(name => !cluster.tags.some(tag => isTag(tag.name, name)))];
+  id("duties").hidden = !names.length && !addresses.length;
+  update("owners", ...addresses.map(({ address, tag, nodes }) => line(address, nodes.length || tag === null ? nodes : owner(tag))),
+    ...names.map(name => line("Tag " + name, cluster.tags.find(tag => tag.name === name)?.nodes ?? owner(name), worst(where => isTag(name, where.tag)))));
+}
+
+function showVoters() {
+  const { tags = [], nodes = [] } = presentView()?.failover ?? {};
+  const isHeard = node => nodes.find(other => other.node === node)?.status === "alive";
+  const voter = node => html("span", { class: "pill " + (isDrained(node) ? "unknown" : isHeard(node) ? "fine" : "warning") },
+    [`node ${node}`, isDrained(node) && "drained", !isHeard(node) && "not heard"].filter(Boolean).join(", "));
+  id("election").hidden = !tags.length;
+  update("voters", ...tags.map(tag => html("li", {},
+    html("p", {}, html("b", {}, tag.tag), `: ${tag.voters.filter(isHeard).length} of ${tag.voters.length} heard`, tag.owner === null ? ", no lease" : ""),
+    html("p", { class: "pills" }, tag.voters.map(voter)))));
+}
+
+function showTakeovers(takeovers) {
+  const kinds = { ready: "good", impossible: "bad" };
+  const open = new Set([...document.querySelectorAll("#takeovers details[open]")].map(details => details.dataset.node));
+  id("readiness").hidden = !presentView() || !takeovers.length && !cluster.tags.length;
+  update("takeovers", ...takeovers.length ? [] : [html("p", { class: "dim" }, "No backup could take over at present.")],
+    ...takeovers.map(({ node, state, summary, survives, lost, notChecked }) => html("div", {},
+      html("p", { class: kinds[state] ?? "warn" }, summary[0].toUpperCase() + summary.slice(1)),
+      survives.length + lost.length + notChecked.length === 0 ? null : html("details", { "data-node": node, open: open.has(String(node)) },
+        html("summary", {}, lost.length ? "Would lose " + lost.map(loss => loss.split(/: |, with little/)[0]).join("; ") : "Nothing is known to be lost"),
+        html("ul", {}, lost.map(loss => html("li", {}, `Would lose ${loss}.`)),
+          survives.length ? html("li", {}, `Would keep ${survives.join(", ")}.`) : null,
+          notChecked.length ? html("li", { class: "dim" }, `Not checked: ${notChecked.join(", ")}.`) : null)))));
+}
+
+// MARK: Map
 
 // Returns places on a circle, stretched to the whole width and height.
 function places(count, width, height) {
