@@ -1,4 +1,4 @@
-"""Prints the registrations of a cluster as they change: consumer.py 1=bin:sip1:5555 9 bin:app1:5555"""
+"""Prints the registrations of a cluster as they change: consumer.py 1=bin:sip1:5555 10 bin:app1:5555"""
 
 import sys
 

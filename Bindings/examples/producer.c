@@ -1,4 +1,4 @@
-/* Registers a phone and counts calls: producer 1=bin:sip1:5555 9 bin:app1:5555 [TIMES] */
+/* Registers a phone and counts calls: producer 1=bin:sip1:5555 10 bin:app1:5555 [TIMES] */
 #include <opensips-bin.h>
 #include <stdio.h>
 #include <stdlib.h>

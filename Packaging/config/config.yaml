@@ -16,9 +16,9 @@ cluster: 1
 #  - {name: vip, preference: [1, 2, 3], address: 10.0.0.100/24, interface: eth0}
 
 # This machine as a member of the cluster. No server may have its id, and servers with a database need a row for it. If several
-# services run at the same time, give each its own, such as OPTIONS="--id 10 --listen bin:10.0.0.9:5556" in /etc/default.
-#id: 9
-#listen: bin:10.0.0.9:5555
+# services run at the same time, give each its own, such as OPTIONS="--id 11 --listen bin:10.0.0.10:5556" in /etc/default.
+#id: 10
+#listen: bin:10.0.0.10:5555
 
 # The release of the servers. Mirror and relay detect it.
 #release: 4.0

@@ -7,8 +7,8 @@ extension Provisioning {
     ///
     /// ```yaml
     /// cluster: 1
-    /// id: 9
-    /// listen: bin:10.0.0.9:5555
+    /// id: 10
+    /// listen: bin:10.0.0.10:5555
     /// release: 4.0.1
     /// nodes:
     ///   - id: 1

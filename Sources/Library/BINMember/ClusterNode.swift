@@ -10,7 +10,7 @@ public import ServiceLifecycle
 /// A running member of an OpenSIPS cluster. Connects to the other nodes, and passes their packets to handlers.
 ///
 /// ```swift
-/// var member = MemberConfiguration(cluster: 1, node: 9, url: url, release: Release(4, 0, 1))
+/// var member = MemberConfiguration(cluster: 1, node: 10, url: url, release: Release(4, 0, 1))
 /// member.nodes = [NodeConfiguration(node: 1, url: neighbour)]
 /// let node = try ClusterNode(.init(member: member), handlers: [registrations])
 /// try await node.run()

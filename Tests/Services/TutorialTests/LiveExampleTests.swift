@@ -99,7 +99,7 @@ import Testing
         try await TestCluster.run(release: Self.release) { servers in
             let (senders, sender) = AsyncStream.makeStream(of: Int32.self)
             let (server, own) = (
-                try BINEndpoint(parsing: servers.address(of: 1)), try BINEndpoint(parsing: servers.address(of: 9))
+                try BINEndpoint(parsing: servers.address(of: 1)), try BINEndpoint(parsing: servers.address(of: 10))
             )
             async let _ = PacketSenders { sender.yield($0) }.run(from: server, to: own, release: Self.release)
             async let _ = {
@@ -109,11 +109,25 @@ import Testing
         }
     }
 
+    @Test func `Publisher registers a phone through an agent`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.withAgent { agent in
+                async let _ = publishAndFollow(agent)
+                try await Cluster.connect(agent, options: Cluster.Options(timeout: busyLimit)) { cluster in
+                    let isStored = await happens {
+                        (try? await cluster.contacts(of: "sip:alice@example.org"))?.count == 1
+                    }
+                    #expect(isStored)
+                }
+            }
+        }
+    }
+
     @Test func `MirrorRegistrations keeps a ContactTable equal to the servers, also after a cut`() async throws {
         try await TestCluster.run { servers in
             let table = ContactTable()
             try await servers.register(alice)
-            async let _ = mirror(servers.servers, from: servers.address(of: 9), to: table)
+            async let _ = mirror(servers.servers, from: servers.address(of: 10), to: table)
             #expect(await happens { await table.contacts(at: 0).map(\.aor.name) == ["alice"] })
             await servers.setReachable(false)
             try await servers.unregister(alice)
@@ -130,7 +144,7 @@ import Testing
             let store = try SQLiteStore(path: path, .writing)
             try await TestCluster.run { servers in
                 try await servers.register(alice)
-                async let _ = mirror(servers.servers, from: servers.address(of: 9), to: store)
+                async let _ = mirror(servers.servers, from: servers.address(of: 10), to: store)
                 #expect(await happens { (try? store.count(of: .contacts, at: 0)) == 1 })
             }
             #expect(try store.contacts(at: 0).map(\.uri) == ["sip:alice@192.0.2.7"])

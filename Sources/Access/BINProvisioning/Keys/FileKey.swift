@@ -48,7 +48,7 @@ enum FileKey: String, SettingKey {
         case .sockets: SettingHelp("the tagged sockets, for such a mirror. Each is written as in `opensips.cfg`")
         case .cluster: SettingHelp("the id of the cluster", default: "1")
         case .id: SettingHelp("the node id of commands that join the cluster")
-        case .listen: SettingHelp("the address at which the servers reach these commands, such as `bin:10.0.0.9:5555`")
+        case .listen: SettingHelp("the address at which the servers reach these commands, such as `bin:10.0.0.10:5555`")
         case .own: SettingHelp("`id` and `url`, as another spelling of `id` and `listen`")
         case .nodes:
             SettingHelp(

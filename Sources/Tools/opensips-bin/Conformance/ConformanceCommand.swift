@@ -13,9 +13,9 @@ struct ConformanceCommand: AsyncParsableCommand {
         commandName: "conformance",
         abstract: "Test a live node of any implementation against the specification.",
         discussion: """
-            opensips-bin conformance --target bin:127.0.0.1:5555 --release 4.0 --cluster 1 --id 9
+            opensips-bin conformance --target bin:127.0.0.1:5555 --release 4.0 --cluster 1 --id 10
 
-            opensips-bin conformance --target bin:127.0.0.1:5555 --cluster 1 --id 9 --gossip
+            opensips-bin conformance --target bin:127.0.0.1:5555 --cluster 1 --id 10 --gossip
 
             opensips-bin conformance --target tcp:127.0.0.1:5555 --acknowledged
 
@@ -49,7 +49,7 @@ struct ConformanceCommand: AsyncParsableCommand {
 
     @Option(
         help: """
-            The address of the first node that the command runs, such as bin:127.0.0.9:5555. In 127.0.0.0/8, the second node has \
+            The address of the first node that the command runs, such as bin:127.0.0.10:5555. In 127.0.0.0/8, the second node has \
             the next address and the same port; elsewhere it has the next port. Default in 127.0.0.0/8: the address and port of \
             the target, with the node id as the last number.
             """)

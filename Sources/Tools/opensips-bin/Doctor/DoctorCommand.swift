@@ -21,7 +21,7 @@ struct DoctorCommand: Joining {
             opensips-bin doctor capture.pcap
             opensips-bin doctor sip1.cfg sip2.cfg
             journalctl -u opensips | opensips-bin doctor -
-            opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
+            opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555
             opensips-bin doctor --explain stuck-link
 
             Prints each finding with its place, its effect on phones and calls, the evidence, and the remedy. The most harmful \

@@ -11,12 +11,12 @@ struct PacketSenders: CapabilityHandler {
 
     func receive(_ delivery: Delivery, on connection: PacketConnection?) { report(delivery.source) }
 
-    /// Joins an OpenSIPS cluster as node 9, until the task is cancelled.
+    /// Joins an OpenSIPS cluster as node 10, until the task is cancelled.
     /// - Parameters:
     ///   - server: the address of node 1, such as `bin:10.0.0.1:5555`.
     ///   - url: the address of this program. The servers connect to it.
     func run(from server: BINEndpoint, to url: BINEndpoint, release: Release) async throws {
-        var member = MemberConfiguration(cluster: 1, node: 9, url: url, release: release)
+        var member = MemberConfiguration(cluster: 1, node: 10, url: url, release: release)
         member.nodes = [NodeConfiguration(node: 1, url: server)]
         member.becomeHarmless()
         try await ClusterNode(ClusterNode.Configuration(member: member), handlers: [self]).run()
