@@ -1,4 +1,4 @@
-# Builds the files of a release when a tag such as 0.1.0 is pushed, and drafts the release with them.
+# Builds the files of a release when a tag such as 1.0.0 is pushed, and drafts the release with them.
 name: Release
 on:
   push:

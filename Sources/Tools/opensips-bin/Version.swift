@@ -1,5 +1,5 @@
 extension RootCommand {
-    /// The version of this package. It stands only here: file names, packages and manual pages take it from
-    /// `opensips-bin --version`.
-    static let version = "0.1.0-dev"
+    /// The version of this package. It stands only here: the wheel and the library for C read this line, and packages and
+    /// manual pages ask `opensips-bin --version`.
+    static let version = "1.0.0"
 }

@@ -156,7 +156,8 @@
             #expect(await happens { read("notes").contains(#"{"event":"silenced","key":"silent-server node 1""#) })
             #expect(try await run("history").output.contains("Node 1 cannot be asked"))
             let report = try await run("agent", "report").output
-            #expect(report.contains("silent-server") && report.contains("0.1.0"))
+            let version = String(try await Tool.run(["--version"]).output.dropLast())
+            #expect(report.contains("silent-server") && report.contains(version))
             for secret in ["planted", String(keys.prefix(64)), String(read("token").dropLast())] {
                 #expect(!report.contains(secret))
             }
