@@ -325,7 +325,7 @@ struct ModelUsers {
         let name = random.happens(1, of: 2) ? "east" : "west"
         let flags: Int32 = (isHeedless ? gateways[host] : clusters[0].servers[host].gateways)[name] == 0 ? 12 : 0
         let isSilent = random.happens(1, of: 3) || !site.hasAddress(host)
-        // No look at a server can find a change that undoes one which nobody has seen yet.
+        // A snapshot cannot reveal a change that reverts an earlier, unseen change.
         guard !isSilent || isHeedless || clusters[0].seenGateways[host] == clusters[0].servers[host].gateways else {
             return
         }
