@@ -123,8 +123,9 @@ coverage: setup ## how much of BINWire, BINMessages, BINCluster and BINGossip th
 	./.ci/coverage 90 '$(CLUSTER_TESTS)' ClusterProtocol BINGossip
 	./Fuzz/fuzz coverage
 
-screenshots: release ## make the images of the console in Guides/images; needs Chromium
-	./.ci/screenshots .build/release/opensips-bin
+screenshots: tested-build ## make the images of the console in Guides/images; needs Chromium
+	$(SWIFT) build $(FLAGS) --product demo-cluster
+	./.ci/screenshots .build/debug/opensips-bin
 
 fuzz: setup ## run every fuzz target for SECONDS=10; fail on a finding
 	./Fuzz/fuzz run $(SECONDS)
