@@ -105,6 +105,17 @@ def start_keepalived(host, priority, notifies):
                       "--pid", folder / "keepalived.pid", "--vrrp_pid", folder / "vrrp.pid")
 
 
+def start_failover(pair, witness):
+    """Starts agents that move the tag and the address, and prefer the backup."""
+    cluster = pair.cluster
+    plan = (f"tags: [{{name: {TAG}/1, preference: [2, 1], address: {FLOATING}/32, interface: eth0}}]\n"
+            f"failover: {{witnesses: [{{id: 3, ip: {NET}3}}]}}\n")
+    pair.start_agents("heal: on\n" + plan)
+    config = cluster.directory / "witness.yaml"
+    config.write_text(f"{plan}agent: {{key-file: {cluster.directory}/key}}\n")
+    witness.spawn(cluster.tool, "agent", "--config", config, "--state", cluster.directory / "witness")
+
+
 def has_address(host):
     tool = host.spawn("ip", "addr", "show", "dev", "eth0")
     tool.finish()
@@ -146,12 +157,7 @@ def test_the_agents_replace_keepalived_without_an_outage(cluster):
     mutations.start("none", pair.hosts)
     keepalived = start_keepalived(pair.master, 100, notifies=False)
     wait("the master has the address", lambda: has_address(pair.master))
-    plan = (f"tags: [{{name: {TAG}/1, preference: [2, 1], address: {FLOATING}/32, interface: eth0}}]\n"
-            f"failover: {{witnesses: [{{id: 3, ip: {NET}3}}]}}\n")
-    pair.start_agents("heal: on\n" + plan)
-    config = cluster.directory / "witness.yaml"
-    config.write_text(f"{plan}agent: {{key-file: {cluster.directory}/key}}\n")
-    witness.spawn(cluster.tool, "agent", "--config", config, "--state", cluster.directory / "witness")
+    start_failover(pair, witness)
 
     def stays():
         return has_address(pair.master) and not has_address(pair.backup)
@@ -161,3 +167,27 @@ def test_the_agents_replace_keepalived_without_an_outage(cluster):
     keepalived.stop(signal.SIGTERM)
     holds(5, "the address stays without keepalived", stays)
     assert pair.register("Newcomer").get("status") == "200"
+
+
+def test_an_owner_that_restarts_unnoticed_leaves_the_tag_to_the_backup(cluster):
+    """With the tag on the empty server, the backup would sync from it and drop its calls."""
+    pair, witness = Pair(cluster), Host(cluster, 3)
+    for host in pair.hosts:
+        host.parameters["clusterer.sharing_tag"] = f"{TAG}/1=backup"
+    mutations.start("none", pair.hosts)
+    start_failover(pair, witness)
+    wait("the pair is healthy", pair.is_healthy, 90, explain=lambda: pair.status(pair.backup))
+    owner, other = pair.hosts if pair.master.server.has_tag(TAG) else pair.hosts[::-1]
+    pair.add_users()
+    calls = {name for name, _, _ in pair.calls}
+    wait("the backup has the calls", lambda: other.server.calls() == calls)
+
+    with pair.agents[owner].paused():
+        owner.server.kill()
+        # After its sync, the server would be as good an owner as the backup.
+        owner.shell("nft 'table ip t { chain c { type filter hook input priority 0; "
+                    f"ip saddr {other.ip} tcp dport 5555 drop; }}; }}'")
+        owner.start()
+    wait("the backup has the tag", lambda: other.server.has_tag(TAG), 4)
+    owner.shell("nft delete table ip t")
+    holds(20, "the backup keeps the calls", lambda: other.server.calls() == calls, 1)

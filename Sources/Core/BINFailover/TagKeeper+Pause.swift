@@ -28,7 +28,7 @@ extension TagKeeper {
     mutating func follow(_ index: Int, at now: Instant) {
         let tag = tags[index]
         let hasLostTag = readiness == .down || tag.isActive == false && tag.startedLease != nil
-        if tag.startedLease != nil { tags[index].awaitsReturn = readiness == .down }
+        if tag.startedLease != nil { tags[index].awaitsReturn = readiness == .down || hasRestarted(index) }
         if tag.lease != nil, !hasLostTag, !isStopping { return activate(index, at: now) }
         if hasLostTag { end(index) } else { keepWork(index) }
         guard tag.lease != nil else { return }

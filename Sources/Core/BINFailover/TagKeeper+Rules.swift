@@ -39,12 +39,19 @@ extension TagKeeper {
         for index in tags.indices { offer(index) }
     }
 
+    /// Whether the server lacks both its data and a tag that it had, as after a restart between two looks (FO-7).
+    func hasRestarted(_ index: Int) -> Bool {
+        guard case .unsynced = readiness else { return false }
+        return tags[index].startedLease != nil && tags[index].isActive == false
+    }
+
     /// Whether the server may keep a tag that it has.
     private func canKeep(_ index: Int) -> Bool {
         guard !isDrained, !isStopping else { return false }
         switch readiness {
+        case .ready: return true
         // The pings of a server whose data became incomplete are still better than none.
-        case .ready, .unsynced: return true
+        case .unsynced: return !hasRestarted(index)
         // A long management command delays all others (FO-7).
         case .silent: return health.answersSIP || tags[index].health.answersSIP
         case .unknown, .down: return false

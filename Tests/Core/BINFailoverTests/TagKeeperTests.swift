@@ -202,6 +202,16 @@ private struct Bench {
             bench.look(after: 2000, unsynced: ["usrloc"]) == [.readinessChanged(.ready), .setCandidate("vip", true)])
     }
 
+    @Test(arguments: [false, true]) func `a server that has lost its tag gets it again only with its data`(
+        hasData: Bool
+    ) {
+        var bench = Bench.active()
+        bench.isActive = false
+        let actions = bench.look(unsynced: hasData ? [] : ["dialog"]) + bench.look(unsynced: hasData ? [] : ["dialog"])
+        #expect(actions.contains(.activate("vip", fence: 7)) == hasData)
+        #expect(actions.contains(.giveUp("vip", for: nil)) != hasData)
+    }
+
     @Test func `a server that loses data keeps its tag`() {
         var bench = Bench.active()
         #expect(
@@ -407,6 +417,14 @@ extension Bench {
         bench.isActive = hasTag
         _ = bench.act { $0.setPaused(true, at: $1) }
         #expect(bench.look() == [.readinessChanged(.ready), .setCandidate("vip", hasTag)])
+    }
+
+    @Test func `a server that restarts between two looks gets its tag back after its sync`() {
+        var bench = paused()
+        bench.isActive = false
+        _ = bench.see { $0.isIdle = true }
+        #expect(bench.look(unsynced: ["dialog"]).contains(.giveUp("vip", for: nil)))
+        #expect(bench.look().contains(.setCandidate("vip", true)))
     }
 
     @Test func `the work ends when the server loses the tag`() {

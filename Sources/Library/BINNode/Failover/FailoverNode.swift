@@ -294,8 +294,10 @@ public actor FailoverNode: Service {
 
     private func look() async throws(ManagementError) -> TagKeeper.Report {
         let tags = try await server.tags(of: configuration.cluster, within: configuration.lease / 2)
-        // Asks for the capabilities less often, because they rarely change while the server runs.
-        if keeper.readiness != .ready || syncAskedAt.map({ clock.now >= $0.advanced(by: .seconds(2)) }) ?? true {
+        // Asks for the capabilities less often, because they rarely change while the server runs. A restart also drops its tags.
+        let hasLostTag = keeper.tags.contains { $0.isActive == true && tags[$0.name] != true }
+        let isDue = syncAskedAt.map { clock.now >= $0.advanced(by: .seconds(2)) } ?? true
+        if keeper.readiness != .ready || hasLostTag || isDue {
             syncAskedAt = clock.now
             unsynced = try await server.unsyncedCapabilities(
                 of: configuration.cluster, within: configuration.lease / 2)
