@@ -92,8 +92,8 @@ import Testing
         #expect(found.contains { $0.hasPrefix("warning") && $0.contains("its own neighbour") }, "\(found)")
     }
 
-    @Test func `each site may have a sharing tag of its own`() {
-        let scripts = (1...4).map { node in
+    @Test(arguments: [3, 4]) func `each site may have a sharing tag of its own`(files: Int) {
+        let scripts = (1...files).map { node in
             let tag = node < 3 ? "east" : "west"
             return script(
                 node, "clusterer sharing_tag='\(tag)/1=backup'\n\(Self.calls)",

@@ -112,7 +112,7 @@ extension LogMessage {
     static let look = "Run 'opensips-bin doctor' on that server: it shows whether this lasts, and why."
     static let compare = "Give the configuration files of the nodes to 'opensips-bin doctor'."
     static let releases = "Compare the releases with 'opensips-bin compat'."
-    static let diff = "'opensips-bin diff' shows what differs now."
+    static let diff = "'opensips-bin doctor' on the server, without a log, shows what differs now."
     static let restartCost = ObservedCluster.unknownRestartLoss
     static let syncCost =
         "A sync of calls deletes those that its donor lacks, and the log does not show which node has more: "

@@ -33,7 +33,9 @@ extension ObservedCluster {
     /// - Parameter picture: the findings and blind spots of all hosts.
     package func takeovers(in picture: ClusterPicture) -> [Takeover] {
         let addresses = floatingAddresses
-        let faults = picture.findings.filter { $0.severity > .notice }
+        // A file that has changed since its server started proves nothing about that server.
+        let areFilesCurrent = !configurations.contains(where: \.isNewer)
+        let faults = picture.findings.filter { $0.severity > .notice && (areFilesCurrent || !$0.isFromFile) }
         return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
             let missing = addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
             let subjects = ownTags(of: id).filter { server.tags[$0] == false }.sorted() + missing
@@ -57,7 +59,7 @@ extension ObservedCluster {
         }
     }
 
-    /// Returns the sharing tags that a server may take. It also learns of the tags of other sites, which only those declare.
+    /// Returns the sharing tags that a server may take. It also learns of the tags of other sites, which only those declare as backup.
     func ownTags(of node: Int32) -> Set<String> {
         let known = Set((live.servers[node]?.tags ?? [:]).keys)
         guard let declared = configurations.first(where: { $0.node == node })?.tags, !declared.isEmpty else {
@@ -65,7 +67,7 @@ extension ObservedCluster {
         }
         return known.filter { tag in
             declared[tag] != nil || live.servers[node]?.tags[tag] == true
-                || configurations.count { $0.knownTags[tag] != nil } < 2
+                || !configurations.contains { $0.knownTags[tag] == false }
         }
     }
 }

@@ -20,11 +20,14 @@ struct CallSocketCheck: SettingsCheck {
         return Array(all.filter { $0.severity == all.map(\.severity).max() }.prefix(1))
     }
 
-    /// Returns false if the servers are at different sites: the sender has a backup, and shares no tag with the receiver.
+    /// Returns false if the servers are at different sites: they share no tag, and one of them has another backup.
     private func mayTakeOver(_ receiver: ServerSettings, from sender: ServerSettings) -> Bool {
-        func sharesTag(_ file: ServerSettings) -> Bool { file.knownTags.keys.contains { sender.knownTags[$0] != nil } }
-        return receiver.tags?.isEmpty != false || sharesTag(receiver)
-            || !files.contains { $0 != sender && sharesTag($0) }
+        func shareTag(_ one: ServerSettings, _ other: ServerSettings) -> Bool {
+            one != other && one.knownTags.keys.contains { other.knownTags[$0] != nil }
+        }
+        let pair = [sender, receiver]
+        return pair.contains { $0.tags?.isEmpty != false } || shareTag(sender, receiver)
+            || !pair.contains { one in files.contains { shareTag(one, $0) } }
     }
 
     private func sockets(_ file: ServerSettings) -> [ServerSettings.Socket] {

@@ -66,7 +66,9 @@ extension SettingsCheck {
         return Finding(
             rule, isPending ? min(severity, .warning) : severity,
             Finding.Place(node: shown.first?.file.node, capability: capability),
-            since: nil, summary: summary.hasPrefix("node ") ? summary.capitalizedFirst : summary,
+            since: nil,
+            summary: (summary.hasPrefix("node ") ? summary.capitalizedFirst : summary)
+                + (isPending ? " A server still runs with an older file." : ""),
             effect: (isPending
                 ? "A file has changed since its server started, so this may hold only after a restart. " : "") + effect
                 + (isPartial ? " A part of a file was not read, and could override this." : ""),

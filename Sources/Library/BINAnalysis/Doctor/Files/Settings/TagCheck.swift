@@ -87,13 +87,23 @@ struct TagCheck: SettingsCheck {
         }
     }
 
-    /// A running server that has the tag shows that something activates it.
     private func isUndeclared(_ tag: String, in file: ServerSettings, _ clusterKey: String) -> Bool {
+        file.number(clusterKey, default: 0) ?? 0 > 0 && file.isBefore(3, 0) != true
+            && files.allSatisfy { $0.tags != nil } && !isInUse(tag)
+    }
+
+    /// Returns whether the agents move a tag, or a server is seen to have it.
+    private func isInUse(_ tag: String) -> Bool {
         let active = cluster.live.servers.values.flatMap { [$0.tags, $0.otherTags].joined() }.filter(\.value)
-        return file.number(clusterKey, default: 0) ?? 0 > 0 && file.isBefore(3, 0) != true
-            && files.allSatisfy { $0.tags != nil }
-            && !active.contains { $0.key.hasPrefix(tag + "/") } && cluster.live.movedTags[tag] == nil
-            && !cluster.tags.keys.contains { $0.hasPrefix(tag + "/") }
+        return cluster.live.movedTags[tag] != nil
+            || (active.map(\.key) + cluster.tags.keys).contains { $0.hasPrefix(tag + "/") }
+    }
+
+    /// Returns whether the servers that declare a tag share a floating address at which a file does not listen.
+    private func isOfOtherSite(_ file: ServerSettings, than tag: String) -> Bool {
+        let site = files.filter { $0.knownTags[tag] != nil }.map { Set($0.movableSockets.map(\.address)) }
+        let shared = site.dropFirst().reduce(site.first ?? []) { $0.intersection($1) }
+        return site.count > 1 && !shared.isEmpty && shared.isDisjoint(with: file.movableSockets.map(\.address))
     }
 
     /// Returns a finding if a server declares a tag for a cluster that it is not in, or spells one unlike the others.
@@ -105,7 +115,8 @@ struct TagCheck: SettingsCheck {
             let near = others.contains(tag) ? nil : tag.nearest(in: others.subtracting(own).sorted())
             // Each node may declare only a tag of its own, such as host1 and host2.
             let isMisspelt =
-                near.map { $0.filter(\.isLetter) != tag.filter(\.isLetter) && file.tags?[tag] == false } == true
+                near.map { $0.filter(\.isLetter) != tag.filter(\.isLetter) && !isOfOtherSite(file, than: $0) } == true
+                && file.tags?[tag] == false && !isInUse(String(tag.prefix { $0 != "/" }))
             let isForeign = clusters?.isEmpty == false && clusters?.contains(where: tag.hasSuffix) == false
             guard isMisspelt || isForeign else { continue }
             return finding(
