@@ -20,11 +20,12 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
         case wideWithOptionalLast
     }
 
-    /// The whole packet. Offsets count from its beginning.
-    public let bytes: RawSpan
     /// The address of the first byte of the packet.
     @usableFromInline
     let base: UnsafeRawPointer
+    /// The length of the packet. A stored span would repeat `base`, and leave a decoder no room for a property of its own.
+    @usableFromInline
+    let byteCount: Int
     /// The address of the next unread byte, from `base` to `limit`.
     @usableFromInline
     var front: UnsafeRawPointer
@@ -36,6 +37,14 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     /// With slack, the first two unread bytes. In a list, the next record thus gets its first length earlier.
     @usableFromInline
     var nextLength = 0
+
+    /// The whole packet. Offsets count from its beginning.
+    public var bytes: RawSpan {
+        @inlinable @inline(__always) @_lifetime(copy self) get {
+            // Safe, because the cursor has the lifetime of the span from which it took the address and the length.
+            unsafe _overrideLifetime(RawSpan(_unsafeStart: base, byteCount: byteCount), copying: self)
+        }
+    }
 
     /// The number of bytes that must follow a body for ``init(_:bodyBeforeTrailer:)``.
     @inlinable
@@ -65,7 +74,7 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     @inlinable @inline(__always)
     @_lifetime(copy bytes)
     init(_ bytes: RawSpan, from start: Int, to end: Int, lengths: Lengths) {
-        self.bytes = bytes
+        byteCount = bytes.byteCount
         // An empty span has no address. Any other one serves, because nothing is read from it.
         let base = unsafe bytes.withUnsafeBytes { $0.baseAddress } ?? UnsafeRawPointer(("" as StaticString).utf8Start)
         unsafe self.base = base

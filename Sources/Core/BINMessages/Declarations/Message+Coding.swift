@@ -45,13 +45,11 @@ extension Message {
     mutating func decodeBody(_ bytes: RawSpan, range: Range<Int>, in layout: Layout, version: Int16) throws(WireError) {
         // Both branches do the same. The constant framing in the first one saves bounds checks.
         if layout.framing == .v2_3, let cursor = FieldCursor(bytes, bodyBeforeTrailer: range) {
-            var decoder = Decoder(cursor)
-            decoder.packetVersion = version
+            var decoder = Decoder(cursor, version: version)
             try fields(&decoder, in: layout)
             try decoder.finish()
         } else {
-            var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing))
-            decoder.packetVersion = version
+            var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing), version: version)
             try fields(&decoder, in: layout)
             try decoder.finish()
         }

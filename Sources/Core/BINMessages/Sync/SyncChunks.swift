@@ -70,8 +70,7 @@ extension Message {
     /// Returns the end of the message that begins at the start of `range`.
     static func end(in bytes: RawSpan, range: Range<Int>, _ layout: Layout, version: Int16) throws(WireError) -> Int {
         var message = Self()
-        var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing))
-        decoder.packetVersion = version
+        var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing), version: version)
         try message.fields(&decoder, in: layout)
         return decoder.offset
     }

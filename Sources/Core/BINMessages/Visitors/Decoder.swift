@@ -6,12 +6,17 @@ public import BINWire
 /// ``Describer`` over the same bytes.
 public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     var cursor: FieldCursor
-    public package(set) var packetVersion: Int16 = 0
+    public let packetVersion: Int16
 
     @inline(__always)
     @_lifetime(copy cursor)
-    public init(_ cursor: consuming FieldCursor) {
+    public init(_ cursor: consuming FieldCursor) { self.init(cursor, version: 0) }
+
+    @inline(__always)
+    @_lifetime(copy cursor)
+    init(_ cursor: consuming FieldCursor, version: Int16) {
         self.cursor = cursor
+        packetVersion = version
     }
 
     /// Throws an error if bytes are left after the last field.
