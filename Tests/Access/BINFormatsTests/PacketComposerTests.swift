@@ -19,6 +19,17 @@ import Testing
         #expect(composed.bytes.suffix(20) == bytes("02000000 ee780000 661a0000 22370000 00000000")[...])
     }
 
+    @Test func `key-values get the escapes that servers write`() throws {
+        let line = #"""
+            {"capability":"usrloc-contact-repl","type":4,"version":5,"layout":"U-K","fields":{"domain":"","aor":"a","contact":"sip:a@b",\#
+            "callid":"c","userAgent":"","path":"","attr":"","received":"","instance":"","expires":1,"q":-1,"sock":"","cseq":2,\#
+            "flags":[],"cflags":[],"methods":["ALL"],"lastModified":1,"kv":{"k":"\u0008\u009b"},"contactId":1,"matchMode":-1},\#
+            "routing":{"cluster":1,"source":1,"destination":2}}
+            """#
+        let composed = try PacketComposer().compose(try JSONParser.parse(Array(line.utf8)))
+        #expect(composed.bytes.firstRange(of: Array("{\"k\":\"\\b\u{9B}\"}".utf8)) != nil)
+    }
+
     @Test func `a sync without chunks may have a capability that is not text`() throws {
         let line = """
             {"capability":"clusterer-extra","type":10,"version":1,"layout":"CL-B v1","fields":{"capability":{"hex":"e2d194fb"},\

@@ -83,7 +83,9 @@ package struct JSONFields: FieldSource {
     private func keyValues(_ value: JSONValue) -> [UInt8]? {
         guard case .object(let members) = value, value["hex"] == nil || members.count != 1 else { return value.bytes }
         guard !members.isEmpty else { return [] }
-        return Array(value.text.utf8)
+        // Servers escape other characters than our own JSON does.
+        let bytes = Array(value.text.utf8)
+        return KeyValues(bytes.span.bytes).map { Array($0.text.utf8) } ?? bytes
     }
 
     private func variables(_ value: JSONValue, _ form: DialogText.Form) -> [UInt8]? {

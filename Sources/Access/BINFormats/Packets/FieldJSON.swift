@@ -125,15 +125,7 @@ package struct FieldJSON {
 
     private func text(_ text: RawSpan, _ meaning: Meaning) {
         switch meaning {
-        case .keyValues:
-            if text.byteCount == 0 {
-                output.append("{}" as StaticString)
-            } else if KeyValues.isNormal(text) || text.byteCount > 2 && KeyValues(text) != nil {
-                // The text is already compact JSON.
-                output.append(text)
-            } else {
-                json.text(text)
-            }
+        case .keyValues: keyValues(text)
         case .flagNames: flagNames(text)
         case .rawAddress: address(text)
         case .untypedVariables: variables(text, .untyped)
@@ -142,6 +134,18 @@ package struct FieldJSON {
         case .typedProfiles: profiles(text, .typed)
         default: json.text(text)
         }
+    }
+
+    /// Writes an object if that converts back to the same bytes, and otherwise a text.
+    private func keyValues(_ text: RawSpan) {
+        guard !text.isEmpty else { return output.append("{}" as StaticString) }
+        // An object with this key stands for bytes.
+        guard !text.extracting(first: 7).isEqual("{\"hex\":") else { return json.text(text) }
+        if KeyValues.isNormal(text) { return output.append(text) }
+        guard KeyValues(text)?.text.utf8.elementsEqual(text.array) == true,
+            let object = try? JSONParser.parse(text.array)
+        else { return json.text(text) }
+        output.append(object.text)
     }
 
     private func address(_ text: RawSpan) {
