@@ -12,7 +12,7 @@ import time
 import pytest
 from harness import ROOT
 from harness.agents import get, wait_for_health
-from harness.configuration import WITHOUT_MEMBER, parameters, without
+from harness.configuration import WITHOUT_MEMBER, edited, parameters, replacing, without
 from harness.faults import close_connections
 from harness.network import ROW, address, fetch, shell
 from harness.server import CAPABILITY
@@ -33,12 +33,19 @@ def scripts():
         yield pytest.param(given, lines, id=file.stem, marks=[options, *[pytest.mark.quick] * (file.stem in QUICK)])
 
 
+def with_own_tag(text, server):
+    """Lets each of three servers serve its own calls, as the simulated ones do. Agents remove no call from its owner."""
+    third = parameters("clusterer", sharing_tag=f"host3/1={'active' if server.node == 3 else 'backup'}")
+    return edited(text, server, third, replacing('_tag("host1")', f'_tag("host{server.node}")'))
+
+
 class Player:
     def __init__(self, cluster, given):
         self.cluster, self.hides_files = cluster, "hidden" in given
         self.agents, self.byes, self.syncs, self.spare = {}, {}, {}, None
         twins = [parameters("usrloc", matching_mode=1)] * ("twins" in given)
-        self.phones = cluster.start(WITHOUT_MEMBER, without('"nathelper'), *twins)
+        own_tags = [with_own_tag] * (len(cluster.nodes) > 2)
+        self.phones = cluster.start(WITHOUT_MEMBER, without('"nathelper'), *own_tags, *twins)
         shell("nft 'table ip cut { chain in { type filter hook input priority 0; }; }'")
 
     def play(self, words):

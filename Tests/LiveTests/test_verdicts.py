@@ -6,6 +6,7 @@ The servers have all replicating modules and their default timers, and run on ho
 import time
 
 import pytest
+from harness.agents import without_advice
 from harness.hosts import Host, Traffic
 from harness.mutations import CHANGES, NETWORK, apply, start
 from harness.waiting import wait
@@ -14,7 +15,7 @@ SEVERITIES = [None, "notice", "warning", "critical"]
 
 
 def verdict(doctor):
-    status, findings, text = doctor.finish(200), doctor.objects, doctor.output + doctor.errors
+    status, findings, text = doctor.finish(200), without_advice(doctor.objects), doctor.output + doctor.errors
     assert status in (0, 1, 3) and "hidden" not in text, (status, doctor.errors)
     return {
         "severity": max((SEVERITIES.index(finding["severity"]) for finding in findings), default=0),

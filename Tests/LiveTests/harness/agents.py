@@ -8,6 +8,11 @@ from .network import NODES, address, fetch
 from .waiting import wait
 
 
+def without_advice(findings):
+    """Leaves out the notices that any cluster of these tests gets for its release, or for a tag that starts active."""
+    return [one for one in findings if one["rule"] not in ("known-bugs", "declared-owner")]
+
+
 def at(node):
     """Returns the options that name an agent to a command."""
     return ["--http", f"{address(node)}:5580"]
@@ -21,11 +26,12 @@ def status(cluster, node):
     time.sleep(0.5)
     tool = cluster.launch("status", "--json", *at(node))
     tool.finish()
-    return json.loads(tool.output or '{"state": "absent"}')
+    state = json.loads(tool.output or '{"state": "absent"}')
+    return state | {"findings": without_advice(state["findings"])} if "findings" in state else state
 
 
 def findings(node):
-    return get(node, "/v1/findings")["findings"]
+    return without_advice(get(node, "/v1/findings")["findings"])
 
 
 def steps(node):

@@ -2,6 +2,7 @@
 
 import subprocess
 
+from .agents import without_advice
 from .configuration import edited, modules, parameters, without
 from .mi import BOTH
 from .network import url
@@ -11,7 +12,7 @@ from .stores import execute
 def diagnose(cluster, *source):
     tool = cluster.launch("doctor", "--json", *(source or (*BOTH, "--seconds", "3")))
     assert tool.finish() in (0, 3), tool.errors
-    return {finding["rule"]: finding for finding in tool.objects}
+    return {finding["rule"]: finding for finding in without_advice(tool.objects)}
 
 
 def run_remedy(cluster, finding, node):
