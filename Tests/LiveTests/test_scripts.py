@@ -34,7 +34,7 @@ def scripts():
 
 
 def with_own_tag(text, server):
-    """Lets each of three servers serve its own calls, as the simulated ones do. Agents remove no call from its owner."""
+    """Lets each of three servers serve its own calls, as simulated ones do. Agents remove no call from its owner."""
     third = parameters("clusterer", sharing_tag=f"host3/1={'active' if server.node == 3 else 'backup'}")
     return edited(text, server, third, replacing('_tag("host1")', f'_tag("host{server.node}")'))
 
