@@ -169,7 +169,8 @@ final class LocalServer: SourceObserver {
     ///   - reached: the peers to which the packets of the server get through.
     ///   - addresses: whether the host has the addresses of the server's sockets.
     func note(_ findings: [Finding], reached: Set<Int32>, addresses: [IPAddress: AddressState]?) {
-        let objects = findings.map(\.json)
+        // Each agent derives advice itself. It lasts for good, and its times would make each report a new one.
+        let objects = findings.filter { !$0.has(.advice) }.map(\.json)
         let records = replica.latest.nodes.first
         let now = CaptureTime.now.secondsSinceEpoch
         let contacts = replica.gap(in: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
