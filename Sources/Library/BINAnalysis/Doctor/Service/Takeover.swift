@@ -33,9 +33,7 @@ extension ObservedCluster {
     /// - Parameter picture: the findings and blind spots of all hosts.
     package func takeovers(in picture: ClusterPicture) -> [Takeover] {
         let addresses = floatingAddresses
-        // A file that has changed since its server started proves nothing about that server.
-        let areFilesCurrent = !configurations.contains(where: \.isNewer)
-        let faults = picture.findings.filter { $0.severity > .notice && (areFilesCurrent || !$0.isFromFile) }
+        let faults = picture.findings.filter { $0.severity > .notice }
         return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
             let missing = addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
             let subjects = ownTags(of: id).filter { server.tags[$0] == false }.sorted() + missing
