@@ -124,7 +124,7 @@ extension ServerSettings {
         listsNodes == true ? (values[key] ?? []).compactMap(NodeInfo.init) : []
     }
 
-    /// The entries of neighbours that have the server's own id. It takes each for its own entry.
+    /// The entries of neighbours that have the server's own id. The server treats each of them as its own entry.
     package var ownNeighbours: [NodeInfo] {
         knownEntries(Self.otherEntries).filter { $0.node != nil && $0.node == node }
     }

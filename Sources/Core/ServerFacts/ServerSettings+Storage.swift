@@ -11,7 +11,7 @@ extension ServerSettings {
     private static let unknownStorage = "?"
     private static let localDatabase = "local"
 
-    /// Returns what is kept of the value of a storage key. Of a URL, that is the host and the database, but never the login.
+    /// Returns the value to store for a storage key. A URL keeps only its host and database, never its login.
     static func stored(_ value: String?, for key: String) -> String {
         guard let value else { return unknownStorage }
         guard key.hasSuffix("_url") else { return value }

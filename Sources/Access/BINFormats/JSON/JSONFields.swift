@@ -83,7 +83,7 @@ package struct JSONFields: FieldSource {
     private func keyValues(_ value: JSONValue) -> [UInt8]? {
         guard case .object(let members) = value, value["hex"] == nil || members.count != 1 else { return value.bytes }
         guard !members.isEmpty else { return [] }
-        // Servers escape other characters than our own JSON does.
+        // Servers and our JSON writer use different escapes, so the map is written again in the servers' form.
         let bytes = Array(value.text.utf8)
         return KeyValues(bytes.span.bytes).map { Array($0.text.utf8) } ?? bytes
     }

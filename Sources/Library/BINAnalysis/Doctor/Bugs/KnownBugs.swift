@@ -80,10 +80,10 @@ extension ObservedCluster {
         log.release.map { Installation(node: nil, release: $0, conditions: log.modules) }
     }
 
-    /// Returns the known bugs that can crash a server, as sentences that begin a remedy; empty if there are none.
+    /// Returns the opening sentences of the remedy for a crash, which name the known bugs. The text is empty without such bugs.
     func knownCrashes(of node: Int32) -> String { Self.crashes(of: installations.filter { $0.node == node }) }
 
-    /// The same for the server of a log. Unless the log names its release, that can be any of the servers.
+    /// Returns these sentences for a log. A log without a release may come from any of the servers.
     func knownCrashes(in log: LogReview) -> String {
         Self.crashes(of: installations.filter { $0.release == log.release ?? $0.release })
     }

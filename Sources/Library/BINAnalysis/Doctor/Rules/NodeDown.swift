@@ -196,7 +196,7 @@ extension DiagnosticRule {
         }
     }
 
-    /// Returns how to remove a node that is gone for good. That is no command of the remedy, because those are copied.
+    /// Returns the steps that remove a retired node. They are prose, because operators paste a remedy's commands unread.
     private static func retirement(of node: Int32?, in cluster: ObservedCluster) -> String {
         let table =
             "delete its row\(node.map { " with node_id \($0)" } ?? "") in the table clusterer, and reload the table"

@@ -57,7 +57,7 @@ extension ObservedCluster {
         }
     }
 
-    /// Returns the sharing tags that a server may take. It also learns of the tags of other sites, which only those declare as backup.
+    /// Returns the sharing tags that a server may take. A tag that only other servers declare as backup belongs to another site.
     func ownTags(of node: Int32) -> Set<String> {
         let known = Set((live.servers[node]?.tags ?? [:]).keys)
         guard let declared = configurations.first(where: { $0.node == node })?.tags, !declared.isEmpty else {

@@ -140,7 +140,7 @@ struct DutyCheck: SettingsCheck {
         return [Duty(fault: fault, concernsAnyBackup: file.values["nathelper.cluster_sharing_tag"] != nil)]
     }
 
-    /// Whether `nh_enable_ping` has switched the pings off on all servers but one, which is no backup.
+    /// Whether `nh_enable_ping` leaves the pings on for exactly one server. That server must have the address, if its holder is known.
     private var arePingsSwitchedByHand: Bool {
         let states = files.compactMap { file in
             file.node.flatMap { id in cluster.pings(on: id).map { (id: id, isOn: $0) } }
