@@ -48,6 +48,12 @@ import Testing
                 return true
             }
             try #require(listed == Set(names.values).map { TextsHash(["location", $0]).value }.sorted())
+            for (position, next) in zip(listed, listed.dropFirst()) {
+                store.forEachAddress(from: position + 1, containing: nil, at: now) { found, _ in
+                    #expect(found == next)
+                    return false
+                }
+            }
             let items = store.hashes.items(in: 0 ... .max, at: now)
             try #require(items.map(\.hash) == names.keys.sorted())
             #expect(items.allSatisfy { store.name(of: $0) == names[$0.hash] })

@@ -11,21 +11,23 @@ import Testing
     private func contact(_ number: Int, userAgent: String, cseq: Int32 = 1) -> TestContact {
         var contact = TestContact()
         (contact.aor, contact.userAgent, contact.cseq, contact.expires) = ("user\(number)", userAgent, cseq, 0)
+        contact.socket = "udp:\(userAgent)"
         return contact
     }
 
-    @Test func `phones of one model store its name once`() throws {
+    @Test(arguments: [false, true]) func `phones store their model and their socket once`(isStrict: Bool) throws {
         let sizes = try ["a", String(repeating: "a", count: 120)].map { name in
-            var replica = replica(newest) { $0.hasStrictContacts = true }
+            var replica = replica(newest) { $0.hasStrictContacts = isStrict }
             for number in 0..<300 { replica.apply(try contact(number, userAgent: name).insert(newest), at: now) }
             return replica.contacts.arena.usedBytes
         }
         #expect(sizes[1] <= sizes[0] && sizes[0] > 300 * ContactField.texts)
     }
 
-    @Test func `each contact keeps its own User-Agent, also in an earlier snapshot`() throws {
+    @Test(arguments: [false, true])
+    func `each contact keeps its own User-Agent and socket, also in an earlier snapshot`(isStrict: Bool) throws {
         var random = SeededRandom.printed()
-        var (replica, expected) = (replica(newest) { $0.hasStrictContacts = true }, [String: String]())
+        var (replica, expected) = (replica(newest) { $0.hasStrictContacts = isStrict }, [String: String]())
         var snapshot = (replica.contacts, expected)
         for step in 1...Int32(1500) {
             let name = String(repeating: "x", count: .random(in: 0...140, using: &random)) + "\(step % 700)"
@@ -36,7 +38,10 @@ import Testing
             if step == 500 { snapshot = (replica.contacts, expected) }
         }
         for (store, names) in [snapshot, (replica.contacts, expected)] {
-            let found = store.registered(at: now).compactMap(store.copy).map { ($0.aor.name, $0.userAgent) }
+            let found = store.registered(at: now).compactMap(store.copy).map { contact in
+                #expect(contact.socket == "udp:\(contact.userAgent)")
+                return (contact.aor.name, contact.userAgent)
+            }
             #expect(Dictionary(uniqueKeysWithValues: found) == names && names.count > 100)
         }
     }

@@ -36,6 +36,7 @@ struct TestContact {
     var keyValues = ""
     var instance = ""
     var received = ""
+    var socket = ""
     var domain = "location"
     var matchMode: Int32 = -1
     var matchParameters: [String] = []
@@ -47,6 +48,7 @@ struct TestContact {
         record.aor = arena.text(aor)
         record.contact = arena.text(uri)
         record.callID = arena.text(callID)
+        record.socket = arena.text(socket)
         record.userAgent = arena.text(userAgent)
         record.instance = arena.text(instance)
         record.received = arena.text(received)

@@ -228,6 +228,7 @@ extension ContactStore {
         var older: [UInt8] = []
         swap(&older, &scratch)
         defer { swap(&older, &scratch) }
+        let texts = texts.sharing(in: &sharedTexts, packet: packet)
         let size = ContactField.texts + texts.size
         guard size <= Int(arena.load16(place, ContactField.units)) * RecordArena.unit else {
             let serial = arena.load64(place, ContactField.serial)

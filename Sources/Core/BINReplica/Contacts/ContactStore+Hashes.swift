@@ -33,25 +33,23 @@ extension ContactStore {
 
     mutating func linkPosition(_ aor: UInt32) {
         guard keptPositions != nil else { return }
-        let item = positionItem(aor)
-        keptPositions?.insert(item)
+        let position = hash(naming: aor).value
+        keptPositions?.insert(position, aor)
     }
 
     mutating func unlinkPosition(_ aor: UInt32) {
         guard keptPositions != nil else { return }
-        let item = positionItem(aor)
-        keptPositions?.remove(item)
+        let position = hash(naming: aor).value
+        keptPositions?.remove(position, aor)
     }
 
     /// The addresses of record in an order that is the same in each process (AG-13).
-    var positions: RecordHashes {
+    var positions: HashOrder {
         if let keptPositions { return keptPositions }
-        var positions = RecordHashes()
-        aors.forEach { positions.insert(positionItem($0)) }
+        var positions = HashOrder()
+        aors.forEach { positions.insert(hash(naming: $0).value, $0) }
         return positions
     }
-
-    private func positionItem(_ aor: UInt32) -> RecordHashes.Item { .init(hash: hash(naming: aor).value, place: aor) }
 
     private func hash(naming place: UInt32) -> TextsHash {
         let aor = AoRView(unchecked: arena.bytes(at: place))

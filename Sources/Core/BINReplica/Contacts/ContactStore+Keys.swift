@@ -1,14 +1,15 @@
 import BINWire
 
-/// The offsets of links in the unit before the record of a contact.
+/// The offsets of links in the units before the record of a contact.
 ///
-/// Only stores with ``ContactStore/hasContactIndexes`` have this unit. Contacts with the same URI or Call-ID form a linked list, and
+/// Only stores with ``ContactStore/hasContactIndexes`` have these units. Contacts with the same URI or Call-ID form a linked list, and
 /// the index refers to the first one. Index and links contain the places of these units.
 private enum KeyField {
     /// The offset of two links: to the next and to the previous contact with the same URI.
     static let uriNext = 0
     /// The offset of two links: to the next and to the previous contact with the same Call-ID.
     static let callNext = 8
+    static let units = UInt32(16 / RecordArena.unit)
 }
 
 extension ContactStore {
@@ -34,12 +35,12 @@ extension ContactStore {
     }
 
     /// The number of units with links before the record of each contact.
-    var linkUnits: Int { hasContactIndexes ? 1 : 0 }
+    var linkUnits: Int { hasContactIndexes ? Int(KeyField.units) : 0 }
 
     /// Adds a contact to the indexes by URI and Call-ID. Returns false if an index has no space.
     mutating func linkKeys(_ contact: UInt32) -> Bool {
         guard hasContactIndexes else { return true }
-        let place = contact - 1
+        let place = contact - KeyField.units
         let uri = keys.hash(view(at: contact).uri)
         let call = keys.hash(view(at: contact).callID)
         guard uris.hasRoom(uri), calls.hasRoom(call) else { return false }
@@ -54,8 +55,8 @@ extension ContactStore {
         guard hasContactIndexes else { return }
         let uri = keys.hash(view(at: contact).uri)
         let call = keys.hash(view(at: contact).callID)
-        ContactStore.unlink(contact - 1, uri, KeyField.uriNext, &uris, &arena)
-        ContactStore.unlink(contact - 1, call, KeyField.callNext, &calls, &arena)
+        ContactStore.unlink(contact - KeyField.units, uri, KeyField.uriNext, &uris, &arena)
+        ContactStore.unlink(contact - KeyField.units, call, KeyField.callNext, &calls, &arena)
     }
 
     /// Returns the place of the first contact whose field `text` equals `key`.
@@ -64,7 +65,7 @@ extension ContactStore {
     ) -> UInt32? {
         var search = index.search(hash)
         while let place = index.next(&search) {
-            if view(at: place + 1).text(text).isEqual(key) { return place }
+            if view(at: place + KeyField.units).text(text).isEqual(key) { return place }
         }
         return nil
     }

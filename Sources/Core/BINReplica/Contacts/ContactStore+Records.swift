@@ -36,63 +36,6 @@ struct ContactNumbers {
     }
 }
 
-/// The sources of a contact's texts: the packet for new texts, the contact's old record for unchanged ones.
-struct ContactTexts {
-    /// The position of each text in the packet or in the old record, in the order of ``ContactText``.
-    private(set) var places = ContactRecord.OwnTexts(repeating: Text())
-    /// One bit per text: 1 if the text comes from the old record of the contact, 0 if it comes from the packet.
-    private var kept: UInt16 = 0
-
-    init() {}
-
-    init(_ record: borrowing ContactRecord) {
-        var record = copy record
-        record.forEachOwnText { index, text in places[index] = text }
-    }
-
-    subscript(text: ContactText) -> Text {
-        get { places[text.rawValue] }
-        set { places[text.rawValue] = newValue }
-    }
-
-    /// Takes a text from `older`, the old record of the contact, instead of the packet.
-    mutating func keep(_ text: ContactText, of older: RawSpan) { keep(at: text.rawValue, of: older) }
-
-    mutating func keep(at text: Int, of older: RawSpan) {
-        var start = ContactField.texts
-        for index in 0..<text { start += Int(older.uint16(uncheckedAt: ContactField.lengths + 2 * index)) }
-        let length = older.uint16(uncheckedAt: ContactField.lengths + 2 * text)
-        places[text] = Text(offset: UInt32(start), length: UInt32(length))
-        kept |= 1 << UInt16(text)
-    }
-
-    var size: Int {
-        var size = 0
-        for index in 0..<ContactText.count { size += Int(places[index].length) }
-        return size
-    }
-
-    /// Writes the lengths and texts of a contact to its record.
-    func write(
-        to record: UnsafeMutableRawBufferPointer, packet: UnsafeRawBufferPointer, older: UnsafeRawBufferPointer
-    ) {
-        var position = ContactField.texts
-        for index in 0..<ContactText.count {
-            let text = places[index]
-            let length = Int(text.length)
-            unsafe record.storeBytes(
-                of: UInt16(truncatingIfNeeded: length).littleEndian, toByteOffset: ContactField.lengths + 2 * index,
-                as: UInt16.self)
-            guard length > 0 else { continue }
-            let source = unsafe kept >> UInt16(index) & 1 == 1 ? older : packet
-            let start = Int(text.offset)
-            unsafe UnsafeMutableRawBufferPointer(rebasing: record[position..<(position + length)]).copyMemory(
-                from: UnsafeRawBufferPointer(rebasing: source[start..<(start + length)]))
-            position += length
-        }
-    }
-}
-
 extension ContactStore {
     // MARK: Contacts
 
@@ -135,6 +78,7 @@ extension ContactStore {
         _ numbers: ContactNumbers, _ texts: ContactTexts, to aor: UInt32, behind previous: UInt32, packet: RawSpan,
         older: RawSpan, due: UInt64, replacing serial: UInt64? = nil
     ) throws(ReplicaChange.Reason) -> UInt32 {
+        let texts = texts.sharing(in: &sharedTexts, packet: packet)
         let size = linkUnits * RecordArena.unit + ContactField.texts + texts.size
         guard size <= RecordArena.recordLimit else { throw .limit(.memory) }
         guard serial != nil || count + tombstoneCount < limits.contacts else { throw .limit(.contacts) }

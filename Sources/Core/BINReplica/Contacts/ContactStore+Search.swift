@@ -53,7 +53,7 @@ extension ContactStore {
     package func forEachAddress(
         from position: UInt64, containing word: SearchedText?, at now: UInt64, _ body: (UInt64, AoRHandle) -> Bool
     ) {
-        positions.forEach(from: position) { !isWanted($0.place, word, now) || body($0.hash, handle(aor: $0.place)) }
+        positions.forEach(from: position) { !isWanted($1, word, now) || body($0, handle(aor: $1)) }
     }
 
     /// The number of index pages after which a word counts as rare.

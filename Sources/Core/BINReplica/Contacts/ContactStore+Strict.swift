@@ -30,9 +30,8 @@ extension ContactStore {
     ) throws(ReplicaChange.Reason) {
         let aor = if let known { known } else { try addAoR(record.aor, domain, hash, label: 0, message, &changes) }
         let found = findExactly(message.bytes(record.contact), message.bytes(record.callID), in: aor)
-        var (numbers, texts) = (ContactNumbers(record, sender: message.sender), ContactTexts(record))
-        numbers.marks.userAgent = userAgents.share(message.bytes(record.userAgent))
-        if numbers.marks.userAgent != 0 { texts[.userAgent] = Text() }
+        var numbers = ContactNumbers(record, sender: message.sender)
+        let texts = ContactTexts(record)
         guard let place = found.place else {
             do throws(ReplicaChange.Reason) {
                 let place = try addContact(

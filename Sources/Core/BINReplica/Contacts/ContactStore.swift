@@ -23,9 +23,9 @@ public struct ContactStore: Sendable {
     var infersMatching = false
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
-    var keptPositions: RecordHashes?
-    /// The models of the phones. Only strict mode shares them, because such stores are the copies of whole servers.
-    var userAgents = SharedTexts()
+    var keptPositions: HashOrder?
+    /// The models of the phones, and the sockets at which they have registered.
+    var sharedTexts = SharedTexts()
     var wheel = DueWheel()
     var empties = EmptyAoRs()
     /// The names of the contact tables. Each AoR stores the index of its table.
@@ -75,7 +75,7 @@ public struct ContactStore: Sendable {
     /// The memory of records and indexes, in bytes.
     public var reservedBytes: Int {
         arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes + (keptHashes?.bytes ?? 0)
-            + (keptPositions?.bytes ?? 0) + userAgents.bytes
+            + (keptPositions?.bytes ?? 0) + sharedTexts.bytes
     }
 
     // MARK: Look-up
@@ -100,7 +100,7 @@ public struct ContactStore: Sendable {
     @_lifetime(borrow self)
     public func contact(_ handle: ContactHandle) -> ContactView? {
         guard arena.contains(handle.place) else { return nil }
-        return ContactView(arena.bytes(at: handle.place), serial: handle.serial, shared: userAgents.blocks)
+        return ContactView(arena.bytes(at: handle.place), serial: handle.serial, shared: sharedTexts.blocks)
     }
 
     /// Returns an address of record without copying it, or nil if it was deleted.
@@ -195,7 +195,7 @@ public struct ContactStore: Sendable {
     @inline(__always)
     @_lifetime(borrow self)
     func view(at place: UInt32) -> ContactView {
-        ContactView(unchecked: arena.bytes(at: place), shared: userAgents.blocks)
+        ContactView(unchecked: arena.bytes(at: place), shared: sharedTexts.blocks)
     }
 
     func marks(_ contact: UInt32) -> ContactMarks {

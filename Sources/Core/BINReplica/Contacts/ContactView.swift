@@ -37,8 +37,10 @@ public struct ContactView: ~Escapable {
     @inline(__always)
     @_lifetime(copy self)
     func text(at text: Int) -> RawSpan {
-        if text == ContactText.userAgent.rawValue, marks.userAgent != 0 {
-            return SharedTexts.text(marks.userAgent, in: shared)
+        if text == ContactText.userAgent.rawValue || text == ContactText.socket.rawValue {
+            let field = text == ContactText.socket.rawValue ? ContactField.sharedSocket : ContactField.sharedUserAgent
+            let number = record.uint16(uncheckedAt: field)
+            if number != 0 { return SharedTexts.text(number, in: shared) }
         }
         var start = ContactField.texts
         for index in 0..<text { start += length(index) }

@@ -52,8 +52,11 @@ enum ContactField {
     static let marks = 78
     /// The offset of the contact's removal time. The field contains a Unix time in seconds, or 0 for never.
     static let due = 80
+    /// The offsets of two numbers of ``SharedTexts``, 16 bits each. A number is 0 if the record has the text itself.
+    static let sharedUserAgent = 84
+    static let sharedSocket = 86
     /// The offset of the lengths of all texts, 16 bits each.
-    static let lengths = 84
+    static let lengths = 88
     static var texts: Int { lengths + 2 * ContactText.count }
 }
 
@@ -84,12 +87,6 @@ struct ContactMarks: OptionSet {
     static let live = ContactMarks(rawValue: 1)
     /// Strict mode (``ContactRules/isStrict``): the contact was deleted before. A later insert may have restored it.
     static let deleted = ContactMarks(rawValue: 2)
-
-    /// The number of the User-Agent among the ``SharedTexts`` of the store, in the upper 14 bits; 0 if the record has the text.
-    var userAgent: UInt16 {
-        get { rawValue >> 2 }
-        set { self = ContactMarks(rawValue: rawValue & 3 | newValue << 2) }
-    }
 }
 
 /// A record whose memory is free after the next change.

@@ -93,7 +93,7 @@ public struct Replica: Sendable {
         contacts.restoresContacts = configuration.restoresContacts
         contacts.infersMatching = configuration.infersMatching
         if configuration.keepsHashes {
-            (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), RecordHashes())
+            (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), HashOrder())
         }
         dialogs = DialogStore(
             DialogRules(release, buckets: configuration.dialogBuckets), limits: configuration.dialogLimits,

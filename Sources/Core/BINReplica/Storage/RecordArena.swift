@@ -5,9 +5,12 @@ struct RecordArena: Sendable {
     /// The size of a chunk in bytes. Records never cross the end of their chunk.
     static let chunkSize = 1 << 18
     /// The number of bytes in a unit. Record sizes and places are counted in units.
-    static let unit = 16
+    static let unit = 8
     /// The maximum size of a record, in bytes: twice the maximum packet size.
     static let recordLimit = 1 << 17
+
+    /// The lower bits of a place count the units in its chunk, and the upper ones the chunks.
+    private static let unitBits: UInt32 = 15
 
     private var chunks: [[UInt8]] = []
     /// The start of the unused part of the last chunk.
@@ -47,7 +50,8 @@ struct RecordArena: Sendable {
         if free[index] != 0 { return take(index, units) }
         if bump + size > RecordArena.chunkSize, let place = split(from: index + 1, units) { return place }
         if bump + size > RecordArena.chunkSize {
-            guard reservedBytes + RecordArena.chunkSize <= byteLimit, chunks.count < 1 << 18 else { return nil }
+            guard reservedBytes + RecordArena.chunkSize <= byteLimit, chunks.count < 1 << (32 - RecordArena.unitBits)
+            else { return nil }
             releaseTail()
             chunks.append([UInt8](repeating: 0, count: RecordArena.chunkSize))
             // Place 0 means "no record", so the first unit of the first chunk stays unused.
@@ -117,15 +121,22 @@ struct RecordArena: Sendable {
 
     // MARK: Access
 
-    func contains(_ place: UInt32) -> Bool { place != 0 && Int(place >> 14) < chunks.count }
+    @inline(__always)
+    private static func chunk(of place: UInt32) -> Int { Int(place >> unitBits) }
+
+    /// Returns the position of a record in its chunk, in bytes.
+    @inline(__always)
+    private static func offset(of place: UInt32) -> Int { Int(place & (1 << unitBits - 1)) * unit }
+
+    func contains(_ place: UInt32) -> Bool { place != 0 && Self.chunk(of: place) < chunks.count }
 
     /// Returns the record at `place`, followed by the rest of its chunk.
     @inline(__always)
     @_lifetime(borrow self)
     func bytes(at place: UInt32) -> RawSpan {
         // Safe, because the chunk lives as long as the borrowed arena. The compiler cannot see this through two arrays.
-        let offset = Int(place & 0x3FFF) * RecordArena.unit
-        let record = unsafe chunks[Int(place >> 14)].withUnsafeBytes {
+        let offset = Self.offset(of: place)
+        let record = unsafe chunks[Self.chunk(of: place)].withUnsafeBytes {
             unsafe UnsafeRawBufferPointer(rebasing: $0[offset...])
         }
         let span = unsafe RawSpan(_unsafeBytes: record)
@@ -152,8 +163,8 @@ struct RecordArena: Sendable {
 
     @inline(__always)
     private mutating func store<Value: BitwiseCopyable>(_ place: UInt32, _ offset: Int, _ value: Value) {
-        let start = Int(place & 0x3FFF) * RecordArena.unit + offset
-        unsafe chunks[Int(place >> 14)].withUnsafeMutableBytes {
+        let start = Self.offset(of: place) + offset
+        unsafe chunks[Self.chunk(of: place)].withUnsafeMutableBytes {
             unsafe $0.storeBytes(of: value, toByteOffset: start, as: Value.self)
         }
     }
@@ -161,8 +172,8 @@ struct RecordArena: Sendable {
     /// Lets `body` change the first `size` bytes of a record.
     @inline(__always)
     mutating func write(_ place: UInt32, size: Int, _ body: (UnsafeMutableRawBufferPointer) -> Void) {
-        let start = Int(place & 0x3FFF) * RecordArena.unit
-        unsafe chunks[Int(place >> 14)].withUnsafeMutableBytes {
+        let start = Self.offset(of: place)
+        unsafe chunks[Self.chunk(of: place)].withUnsafeMutableBytes {
             unsafe body(unsafe UnsafeMutableRawBufferPointer(rebasing: $0[start..<(start + size)]))
         }
     }
@@ -174,8 +185,8 @@ struct RecordArena: Sendable {
     }
 
     func append(_ place: UInt32, count: Int, to array: inout [UInt8]) {
-        let start = Int(place & 0x3FFF) * RecordArena.unit
-        array.append(contentsOf: chunks[Int(place >> 14)][start..<(start + count)])
+        let start = Self.offset(of: place)
+        array.append(contentsOf: chunks[Self.chunk(of: place)][start..<(start + count)])
     }
 
     /// Copies `bytes` into a record at `offset`. The record must be large enough.

@@ -72,11 +72,7 @@ package struct RecordHashes: Sendable {
             bucket.total.routes &+= item.route
             var position = position
             while bucket.has(item.hash, at: position), bucket.items[position].route < item.route { position += 1 }
-            // Doubling the array would leave a third of all memory unused.
-            if bucket.items.count == bucket.items.capacity {
-                bucket.items.reserveCapacity(bucket.items.count + bucket.items.count / 8 + 2)
-            }
-            bucket.items.insert(item, at: position)
+            bucket.items.insertTightly(item, at: position)
             bucket.lastSecond = min(bucket.lastSecond, item.lastSecond)
         }
         count += 1
@@ -124,13 +120,6 @@ package struct RecordHashes: Sendable {
             }
         }
         return total
-    }
-
-    /// Passes all items from a hash on, also expired ones and those with equal hashes, until `body` returns false.
-    func forEach(from hash: UInt64, _ body: (Item) -> Bool) {
-        for bucket in buckets[Int(hash >> Self.shift)...] {
-            guard bucket.items[bucket.position(of: hash)...].allSatisfy(body) else { return }
-        }
     }
 
     /// Returns the first records in a range that are valid at a Unix time, at least `limit` if there are so many.

@@ -10,8 +10,8 @@ struct SharedTexts: Sendable {
 
     private static let blockSize = 128
     private static let slotBits = 12
-    /// The lengths that fit into a block, and save a unit of an arena.
-    private static let lengths = RecordArena.unit..<blockSize
+    /// The lengths that fit into a block, and fill a word of the hash.
+    private static let lengths = 8..<blockSize
 
     var blocks: RawSpan {
         @inline(__always) @_lifetime(borrow self)
