@@ -1,15 +1,20 @@
 """Throwaway copies of this machine, which boot under systemd in namespaces of their own."""
 
+import os
+import re
 import subprocess
+import tempfile
 import time
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 # systemd needs a control group for each machine: in one hierarchy, or in two on a host with the former controllers.
 CGROUPS = [path for name in ("systemd", "unified") if (path := Path("/sys/fs/cgroup", name)).is_dir()]
 CGROUPS = CGROUPS or [Path("/sys/fs/cgroup")]
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root", "LANG": "C.UTF-8"}
+NAMESPACES = "setpriv --pdeathsig KILL unshare --net --mount --ipc --pid --fork --mount-proc --kill-child".split()
 UNWANTED_UNITS = "systemd-networkd-wait-online systemd-logind console-getty ldconfig timers.target"
 
 
@@ -31,6 +36,36 @@ def wait(what: str, condition: Callable[[], object], seconds: float = 60, pause:
         if time.monotonic() > end:
             raise TrialError(f"not within {seconds} s: {what}")
         time.sleep(pause)
+
+
+@contextmanager
+def priority() -> Iterator[None]:
+    """Lets the hosts run before other work. A nice value alone counts only within a session, and each unit has one."""
+    os.nice(-10)
+    own = re.search(r":cpu(?:,cpuacct)?:/(.*)", Path("/proc/self/cgroup").read_text())
+    if not own:
+        yield
+        return
+    parent, name = Path("/sys/fs/cgroup/cpu", own[1]), f"trial-{os.getpid()}"
+    shell(f"cd {parent}; mkdir {name}; echo 10240 >{name}/cpu.shares; echo {os.getpid()} >{name}/cgroup.procs")
+    try:
+        yield
+    finally:
+        (parent / "cgroup.procs").write_text(str(os.getpid()))
+        shell(f"rmdir {parent / name}", check=False)
+
+
+@contextmanager
+def workplace() -> Iterator[Path]:
+    """Provides a folder in memory. The control groups of the machines have its name."""
+    with tempfile.TemporaryDirectory(prefix="trial-") as name:
+        folder = Path(name)
+        shell(f"mount -t tmpfs tmpfs {folder}")
+        try:
+            yield folder
+        finally:
+            groups = " ".join(str(root / folder.name) for root in CGROUPS)
+            shell(f"umount --lazy {folder}; sleep 2; find {groups} -depth -type d -delete", check=False)
 
 
 def build_image(folder: Path, package: Path, tree: Path) -> None:
