@@ -150,11 +150,17 @@ package struct Healer: Sendable {
         ledger.entries(in: group) { $0.state == .live && $0.origin == evidence.node }.map(\.version)
     }
 
+    /// Returns false for a packet that has waited for a suspended agent, and for the delete of a contact with a twin.
+    /// An update can have given that twin the same Call-ID, and the server then deletes only one of the two.
+    private func showsPresentState(_ version: RecordVersion) -> Bool {
+        if evidence.clock.isPaused { return false }
+        return !version.isRemoval || version.kind != .contact || ledger.twins(of: version).isEmpty
+    }
+
     private mutating func log(_ version: RecordVersion, isWhole: Bool) {
         guard accepts(version) else { return }
         let id = ids.id(of: version.key)
-        // A packet that has waited for a suspended agent does not show the present state.
-        holdings.noteChange(of: id, to: evidence.clock.isPaused ? nil : version, at: uptime)
+        holdings.noteChange(of: id, to: showsPresentState(version) ? version : nil, at: uptime)
         let known = ledger.outline(of: id)
         let sent = evidence.clock.sendingTime(of: version)
         var entry = LedgerEntry(version, origin: evidence.node, time: sent.lowerBound)

@@ -78,6 +78,8 @@ import Testing
             (10241, .plain),
             // A phone refreshes a contact whose insert no log has, and the clocks of the servers differ.
             (8_002_196, .plain),
+            // An update gives a twin the Call-ID of its successor, and a delete then removes only one of them.
+            (11_001_793, .plain),
             // Two phones have one URI, and the agents do not know the matching mode.
             (1063, .mixedReleases),
         ] as [(UInt64, HealingScenario.Shape)])
