@@ -65,6 +65,24 @@ import Testing
         #expect(play([(oneWay, 200)], edit: restart) == ["0-199 one-way-link"])
     }
 
+    @Test func `a restart or an outage explains no symptom after the links have worked again`() {
+        func restart(_ picture: inout ClusterPicture, _: Int) { picture.runs[3] = Self.time(0)...picture.time }
+        #expect(play([(nil, 25), (oneWay, 20)], edit: restart) == ["25-44 one-way-link"])
+        #expect(play([(nil, 25), (oneWay, 6)], edit: restart) == ["25-30 one-way-link"])
+        #expect(play([(nil, 10), (oneWay, 20)], edit: restart).isEmpty)
+        #expect(play([(down, 40), (nil, 25), (oneWay, 20)]) == ["0-39 node-down", "65-84 one-way-link"])
+    }
+
+    @Test func `the ends of a mended link may return one after the other`() {
+        let broken = Self.finding("broken-link", .init(link: NodePair(1, 3)))
+        let stuck = Self.finding("stuck-link", .init(node: 1, link: NodePair(1, 3)))
+        #expect(play([(broken, 105), (stuck, 3)]) == ["0-107 broken-link"])
+        #expect(play([(broken, 105), (oneWay, 1), (stuck, 3)]) == ["0-108 broken-link"])
+        #expect(play([(broken, 105), (nil, 10), (stuck, 3)]) == ["0-104 broken-link"])
+        #expect(play([(broken, 105), (stuck, 40)]) == ["0-144 broken-link>stuck-link"])
+        #expect(play([(broken, 105), (nil, 25), (stuck, 3)]) == ["0-104 broken-link", "130-132 stuck-link"])
+    }
+
     @Test func `a tag is without an owner only if that outlasts a takeover`() {
         let ownerless = Self.finding("tag-active-nowhere", .init(tag: "vip"))
         #expect(play([(ownerless, 2)]).isEmpty && play([(ownerless, 20)]) == ["0-19 tag-active-nowhere"])

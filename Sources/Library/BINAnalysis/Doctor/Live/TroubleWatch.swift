@@ -15,15 +15,22 @@ package struct TroubleWatch: Sendable {
         /// The time since which the cause has had its rule and place.
         fileprivate let named: CaptureTime
         /// Whether the trouble has begun during the recovery from an outage.
-        fileprivate var followsOutage: Bool
+        fileprivate var followsOutage = false
+        /// Whether it has begun during the recovery from any failure of links that has counted.
+        fileprivate var followsFailure = false
+        /// The end of the latest calm before the trouble.
+        fileprivate let calmEnd: CaptureTime?
         fileprivate var counts = false
 
         fileprivate var duration: Double { seen.seconds(since: since) }
     }
 
     private var known: [Trouble] = []
-    /// The outages that have ended within the time of a recovery.
-    private var outages: [Trouble] = []
+    /// The outages and symptoms that have counted, and have ended within the time of a recovery.
+    private var failures: [Trouble] = []
+    /// The beginning of the present time without symptoms. After ``symptomTime`` it is a *calm*, which ends any recovery.
+    private var quietSince: CaptureTime?
+    private var calmEnd: CaptureTime?
 
     /// The seconds in which the cause of a symptom shows.
     private static let symptomTime = 15.0
@@ -35,40 +42,48 @@ package struct TroubleWatch: Sendable {
     /// Takes the present findings, and returns the troubles that count.
     /// - Parameter picture: tells what else is known, such as the findings that are silenced.
     package mutating func update(_ findings: [Finding], in picture: ClusterPicture, at now: CaptureTime) -> [Trouble] {
+        let others = picture.findings + picture.silenced.map(\.finding)
+        noteCalm(beside: findings + others, at: now)
         var gone = known
         known = []
         for finding in findings where !known.contains(where: { $0.cause.hasSubject(of: finding) }) {
             let former = gone.firstIndex { $0.cause.hasSubject(of: finding) }.map { gone.remove(at: $0) }
             var trouble =
                 former
-                ?? Trouble(first: finding, cause: finding, since: now, seen: now, named: now, followsOutage: false)
+                ?? Trouble(first: finding, cause: finding, since: now, seen: now, named: now, calmEnd: calmEnd)
             (trouble.cause, trouble.seen) = (finding, now)
             known.append(trouble)
         }
-        outages.removeAll { now.seconds(since: $0.seen) > Self.recoveryTime }
+        failures.removeAll { now.seconds(since: $0.seen) > Self.recoveryTime }
         for index in known.indices where !known[index].counts {
             known[index] = weigh(known[index], after: &gone, in: picture)
         }
         var brief: [Trouble] = []
-        let others = picture.findings + picture.silenced.map(\.finding)
         for var trouble in gone {
             if trouble.counts {
                 if picture.leavesOpen(trouble.cause) { trouble.seen = now }
                 if now.seconds(since: trouble.seen) < FindingWatch.patience {
                     known.append(trouble)
-                } else if trouble.cause.isOutage {
-                    outages.append(trouble)
+                } else if trouble.cause.isOutage || trouble.cause.isSymptom {
+                    failures.append(trouble)
                 }
             } else if others.contains(where: { $0.hasSubject(of: trouble.cause) || $0.replaces(trouble.cause) }) {
                 continue
             } else if now.seconds(since: trouble.seen) < Self.symptomTime {
                 known.append(trouble)
-            } else if trouble.cause.isSymptom, !Self.isOfRecovery(trouble, in: picture) {
+            } else if trouble.cause.isSymptom, !trouble.followsFailure, !Self.isOfRecovery(trouble, in: picture) {
                 trouble.first = trouble.cause
                 brief.append(trouble)
             }
         }
         return known.filter(\.counts) + brief
+    }
+
+    private mutating func noteCalm(beside findings: [Finding], at now: CaptureTime) {
+        quietSince = findings.contains { $0.isSymptom || $0.isOutage } ? nil : quietSince ?? now
+        guard let quietSince, now.seconds(since: quietSince) >= Self.symptomTime else { return }
+        calmEnd = now
+        failures = []
     }
 
     /// Lets a new trouble take the place of those that it explains, and decides whether it counts.
@@ -81,8 +96,9 @@ package struct TroubleWatch: Sendable {
             trouble.followsOutage = trouble.followsOutage || former.followsOutage
         }
         gone.removeAll { !$0.counts && cause.replaces($0.cause) }
-        if (gone + outages).contains(where: { $0.counts && $0.cause.isOutage && cause.replaces($0.cause) }) {
-            trouble.followsOutage = true
+        for former in gone + failures where former.counts && cause.replaces(former.cause) {
+            trouble.followsFailure = true
+            trouble.followsOutage = trouble.followsOutage || former.cause.isOutage
         }
         let formers = gone.indices.filter { gone[$0].counts && cause.replaces(gone[$0].cause) }
         guard Self.hasSettled(trouble, in: picture) else {
@@ -113,7 +129,9 @@ package struct TroubleWatch: Sendable {
     private static func isOfRecovery(_ trouble: Trouble, in picture: ClusterPicture) -> Bool {
         trouble.followsOutage
             || trouble.cause.place.nodes.contains { node in
-                picture.runs[node].map { trouble.since.seconds(since: $0.lowerBound) < recoveryTime } == true
+                guard let start = picture.runs[node]?.lowerBound else { return false }
+                let hasRecovered = trouble.calmEnd.map { $0.seconds(since: start) >= symptomTime } == true
+                return !hasRecovered && trouble.since.seconds(since: start) < recoveryTime
             }
     }
 }
