@@ -30,6 +30,17 @@ import Testing
         }
     }
 
+    @Test func `the status shows a drain and its end as soon as they are confirmed`() async throws {
+        try await AgentCluster.run(pair) { site in
+            try await Player.play(["agents", "wait 20"], at: site)
+            for (method, isDrained) in [(HTTPMethod.PUT, true), (.DELETE, false)] {
+                #expect(try await site.ask(1, method, "/v1/planned/drain/2") == .ok)
+                let complaints = try #require(await site.agents[1]?.complaints())
+                #expect(complaints.contains { $0.contains("drained") } == isDrained, "\(complaints)")
+            }
+        }
+    }
+
     @Test func `a drain does not end while a restarted server lacks its data`() async throws {
         try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "register ann at 1", "wait 60"], at: site)

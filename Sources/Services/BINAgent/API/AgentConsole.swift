@@ -6,7 +6,9 @@ import BINFormats
 import BINMember
 import BINQuestions
 import BINServices
+import BINSources
 import NIOHTTP1
+import Scheduling
 
 /// The cluster as an agent shows it. Until the agent has found its server, that is the only finding.
 struct AgentConsole: ConsoleModel {
@@ -73,6 +75,12 @@ struct AgentConsole: ConsoleModel {
         picture.findings += failures.map(\.finding)
         operations.planner.active.applySilences(to: &picture)
         return picture
+    }
+
+    /// Waits until the latest picture is not older than a time. A diagnosis that is late is not awaited.
+    func awaitPicture(from time: CaptureTime) async throws {
+        let end = TimePoint.now + Polling.findings * 2
+        while picture(at: nil).time < time, .now < end { try await Task.wait(for: Polling.findings / 20) }
     }
 
     func data(at time: CaptureTime?) async throws -> any ConsoleData {

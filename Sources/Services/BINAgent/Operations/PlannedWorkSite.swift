@@ -1,6 +1,7 @@
 import AgentOperations
 import AgentProtocol
 import BINAnalysis
+import BINCapture
 import BINFormats
 import BINGossip
 import BINManagement
@@ -64,7 +65,7 @@ struct PlannedWorkSite: Sendable {
         }
     }
 
-    /// Answers with the order that is active after a change, once the other agents have confirmed it.
+    /// Answers with the order that is active after a change, once the other agents have confirmed it, and the status shows it.
     /// - Parameter apply: returns false if the change is not needed.
     private func change(
         _ kind: Kind, _ request: HTTPRequest, _ apply: (PlannedWork.Subject, FailoverView?) async throws -> Bool
@@ -75,7 +76,9 @@ struct PlannedWorkSite: Sendable {
             guard try await apply(subject, view) else {
                 return .json(JSONValue.object([("order", .null), ("unconfirmed", [])]).text)
             }
+            let changedAt = CaptureTime.now
             let unconfirmed = try await planner.confirm(subject, over: agent.gossipNode)
+            try await AgentConsole(agent).awaitPicture(from: changedAt)
             let answer: JSONValue = [
                 "order": planner.order(for: subject)?.json ?? .null, "unconfirmed": .array(unconfirmed.map { .of($0) }),
                 "unsaved": planner.saveFailure.map { .string($0) } ?? .null,
