@@ -116,6 +116,13 @@ struct Schemas {
         #expect(try await site.get("/v1/contacts/alice?at=\(start.text)").status == 404)
     }
 
+    @Test func `a story without events says since when it would know them`() async throws {
+        let site = try site(of: "captures/4.0.1/usrloc")
+        let story = try #require(try await site.get("/v1/story?aor=nobody").json)
+        let start = try #require(try await site.get("/v1/nodes").json?["from"])
+        #expect(story["events"] == [] && story["from"] == start)
+    }
+
     @Test(arguments: [
         ("/v1/contacts?limit=0", 400), ("/v1/contacts?limit=x", 400), ("/v1/nodes?at=tomorrow", 400),
         ("/v1/story", 400),

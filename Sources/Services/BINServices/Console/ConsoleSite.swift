@@ -226,8 +226,8 @@ package struct ConsoleSite: Sendable {
         }
         let story = try await model.story(of: subject)
         let repairs = try await model.repairs(of: subject).map { [("repairs", JSONValue.array($0))] } ?? []
-        return .object(
-            [("cut", .bool(story.isCut)), ("events", .array(story.entries.map { $0.detailedJSON }))] + repairs)
+        let extent: [(String, JSONValue)] = [("from", .seconds(model.period.lowerBound)), ("cut", .bool(story.isCut))]
+        return .object(extent + [("events", .array(story.entries.map { $0.detailedJSON }))] + repairs)
     }
 
     // MARK: Events
