@@ -58,7 +58,8 @@ package struct JournalReader: Sendable {
             if kinds.contains(.dialog), let start = journal.start(of: .dialog), start > lost.time {
                 (reset.time, reset.isLoss) = (start, true)
             }
-            prelude.append(.stale(ClusterGap("the agent does not have the changes after the cursor")), reset)
+            prelude.append(
+                .stale(ClusterGap("the agent cannot go on from the last change, so the present records follow")), reset)
             let start = lost.time.earlier(by: Self.clockTolerance)
             for (change, var details) in kinds.contains(.dialog)
                 ? journal.endedCalls(since: start) : ChangeList()

@@ -16,8 +16,8 @@ extension DiagnosticRule {
             With three nodes or more, packets go through another node if it reaches both. Otherwise both sides continue \
             alone: phones and calls differ, and a sharing tag can be active twice.
 
-            Repair the network. Afterwards sync the contacts, because the nodes do not exchange missed changes by \
-            themselves.
+            Repair the network. The link can need another minute to return. Unless agents heal, sync the contacts afterwards, \
+            because the nodes do not exchange missed changes by themselves.
             """
     ) { cluster in
         let broken = cluster.connections.keys.sorted().filter { pair in

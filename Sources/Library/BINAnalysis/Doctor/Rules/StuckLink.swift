@@ -94,8 +94,8 @@ extension DiagnosticRule {
                 "\(cluster.name(pair.from).capitalizedFirst) does not use its link to "
                 + "\(cluster.name(pair.to)), although that node answers.",
             effect:
-                "\(cluster.name(pair.from).capitalizedFirst) lacks phones and calls from before its "
-                + "start. Changes there do not reach \(cluster.name(pair.to)).",
+                "Changes on \(cluster.name(pair.from)) do not reach \(cluster.name(pair.to)). "
+                + "If the link has been stuck since the start, the node also lacks the earlier phones and calls.",
             evidence: evidence,
             remedy:
                 "Let \(cluster.name(pair.from)) leave the cluster and return. Once its links are up, sync the phones on each node. Run there:",
