@@ -185,7 +185,7 @@ extension AgentCall {
             } catch let refusal as Refusal where refusal.status == .conflict {
                 guard .now < deadline else { throw CommandFailure("\(refusal) (--force overrules that)") }
                 if exchange(&told, with: refusal.description) != refusal.description {
-                    Terminal.complain("waiting (--force does not): \(refusal)")
+                    Terminal.complain("waiting: \(refusal) (--force overrules that)")
                 }
                 try await Task.sleep(for: .seconds(1))
             }

@@ -39,7 +39,7 @@ extension DiagnosticRule {
                 effect: ObservedCluster.linkEffect,
                 evidence: attempts.map { $1.evidence($0, "no answer") },
                 remedy:
-                    "Repair the network between the nodes: TCP must reach \(peers.sorted().map(cluster.url).listed(atMost: 4)). Then get the missed changes:",
+                    "Repair the network between the nodes: TCP must reach \(peers.sorted().map(cluster.url).listed(atMost: 4)). The link can need another minute to return. Then get the missed changes:",
                 calls: [.syncPhones])
         }
     }

@@ -35,7 +35,7 @@ extension DiagnosticRule {
                 ], cluster)
             if missing.state.map(ListedLink.init) == .down {
                 stuck.remedy =
-                    "It calls the link Down, so it was disabled, or it waits for node_timeout after a failure. \(stuck.remedy)"
+                    "It calls the link Down, so it was disabled, or it waits for node_timeout after a failure. That wait ends by itself, by default within a minute. Otherwise: \(stuck.remedy)"
             }
             return stuck
         }
