@@ -1,3 +1,4 @@
+package import BINMessages
 package import BINWire
 
 /// Judges the SIP probes of some sockets (FO-10). This is a state machine without sockets or clocks.
@@ -13,6 +14,7 @@ package struct ProbeHistory: Sendable {
 
     private var proven: Set<HostAndPort>
     private var misses: [HostAndPort: Int] = [:]
+    private var ownTags: Set<WireName> = []
 
     /// The number of probes without an answer after which a socket is known to ignore them.
     private static let patience = 5
@@ -21,6 +23,11 @@ package struct ProbeHistory: Sendable {
     package init(proven: Set<HostAndPort> = []) { self.proven = proven }
 
     package func isProven(_ socket: HostAndPort) -> Bool { proven.contains(socket) }
+
+    /// Takes the tags whose addresses the probing host has. The loss of one can take the route that the answers have needed.
+    package mutating func noteAddresses(of tags: Set<WireName>) {
+        if !exchange(&ownTags, with: tags).isSubset(of: tags) { proven = [] }
+    }
 
     /// Returns the first socket that fails; nil if none does.
     package mutating func take(_ replies: [(socket: HostAndPort, reply: Reply)]) -> HostAndPort? {

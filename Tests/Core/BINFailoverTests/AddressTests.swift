@@ -87,4 +87,17 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
         let later = [ProbeHistory.Reply.unread, .answered, .silent].map { history.take([(socket, $0)]) }
         #expect(later == [socket, nil, socket] && history.ignoring.isEmpty)
     }
+
+    @Test func `an answer proves nothing once the host has lost an address`() {
+        var history = ProbeHistory()
+        func failure(_ reply: ProbeHistory.Reply, holding tags: Set<WireName>) -> HostAndPort? {
+            history.noteAddresses(of: tags)
+            return history.take([(socket, reply)])
+        }
+        #expect(failure(.answered, holding: ["second"]) == nil)
+        #expect(failure(.silent, holding: ["second", "third"]) == socket)
+        #expect(failure(.silent, holding: ["third"]) == nil)
+        #expect(failure(.answered, holding: []) == nil)
+        #expect(failure(.silent, holding: []) == socket)
+    }
 }

@@ -124,6 +124,7 @@ struct ServerProber: Sendable {
             let start = TimePoint.now
             var fault: TagFault?
             if let owner = await node.soundOwner(of: tag) {
+                history.noteAddresses(of: await node.heldAddresses.subtracting([tag]))
                 let replies = try await ask(targets(at: address) ?? [])
                 if await node.soundOwner(of: tag) == owner, let socket = history.take(replies) {
                     fault = TagFault(
