@@ -173,9 +173,11 @@ import Testing
         #expect(history.rates.packets == ["usrloc-contact-repl": [1]])
     }
 
-    @Test func `records that outgrow the memory leave no earlier state, and the packets keep to it`() throws {
+    /// The records have 28 MB. They would fit into 32, but not together with the packets up to the next state.
+    @Test(arguments: [4 << 20, 32 << 20])
+    func `records that outgrow the memory leave no earlier state, and the packets keep to it`(memory: Int) throws {
         let start = CaptureTime(nanosecondsSinceEpoch: 0)
-        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), memory: 4 << 20, since: start)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), memory: memory, since: start)
         var producer = try ReplicationProducer(
             for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 9))
         func receive(_ packets: [[UInt8]], at second: Double) throws {
@@ -195,7 +197,7 @@ import Testing
         }
         try receive(sync(of: []) + phones((0..<450).map { "user\($0)" }), at: 1)
         let time = start.adding(seconds: 1)
-        #expect(history.memory < 6 << 20 && !history.hasRecords(at: time))
+        #expect(history.memory < memory + 2 << 20 && !history.hasRecords(at: time))
         #expect(history.data(at: time, now: time).nodes.isEmpty)
         #expect(history.data(at: nil, now: time).nodes.first?.contacts.count == 450)
         #expect(history.story(of: .user("user449")) { _ in }.entries.count == 1)

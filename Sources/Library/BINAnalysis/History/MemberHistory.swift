@@ -112,8 +112,12 @@ public struct MemberHistory: Sendable {
         (states, recordsSince) = (SinkHistory(), CaptureTime(nanosecondsSinceEpoch: .max))
     }
 
-    /// Whether one state would take more than the whole memory. With a file, the states are needed to fill that.
-    private var areRecordsTooLarge: Bool { !keepsForgotten && present.lastingSize > max(memoryLimit, 16 << 20) }
+    /// Whether one state and the packets up to the next one would exceed the memory.
+    ///
+    /// Those packets take half the size of the state. A history with a file always keeps its states.
+    private var areRecordsTooLarge: Bool {
+        !keepsForgotten && present.lastingSize > max(memoryLimit / 3 * 2, 16 << 20)
+    }
 
     /// Limits the packets while no state is kept, and keeps states again once the records fit.
     private mutating func trimLog(at time: CaptureTime) {

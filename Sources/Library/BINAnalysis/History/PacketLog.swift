@@ -75,7 +75,13 @@ struct PacketLog: PacketSink, Sendable {
         {
             return
         }
-        segments.append(Segment(start: end ?? origin.time))
+        var segment = Segment(start: end ?? origin.time)
+        // A log that has filled one segment will fill the next one, too.
+        if last >= 0 {
+            segment.bytes.reserveCapacity(segments[last].bytes.capacity)
+            segment.entries.reserveCapacity(segments[last].entries.capacity)
+        }
+        segments.append(segment)
     }
 
     private mutating func append(_ content: Entry.Content, _ origin: PacketOrigin) {
