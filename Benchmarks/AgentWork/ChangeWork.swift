@@ -19,7 +19,7 @@ struct ChangeWork {
     private var replica: Replica
     private var updates: [[UInt8]] = []
     /// For each thousand, a sync with that many of the phones.
-    private var syncs: [Int: [[UInt8]]] = [:]
+    private var syncs: [Int: SyncPackets] = [:]
     private var now = Instant(nanoseconds: 0, unixSeconds: 1_800_000_000)
 
     private static let phones = 3000
@@ -40,7 +40,7 @@ struct ChangeWork {
             own.log(insert, at: now)
             _ = apply(insert)
             updates.append(try producer.update(Self.phone(number, cseq: 2)))
-            if number.isMultiple(of: 1000) { syncs[number] = try Self.sync(of: number, routing) }
+            if number.isMultiple(of: 1000) { syncs[number] = SyncPackets(try Self.sync(of: number, routing)) }
         }
         pass()
         while !own.takeUnsaved().batch.isEmpty {}

@@ -19,8 +19,8 @@ package struct SnapshotRequest: Hashable, Sendable {
         self.kinds = kinds
     }
 
-    package func part(of packets: [[UInt8]]) -> [UInt8] {
-        packet < packets.count ? Array(packets[packet].dropFirst(offset).prefix(Self.partSize)) : []
+    package func part(of packets: some RandomAccessCollection<[UInt8]>) -> [UInt8] {
+        packets.dropFirst(packet).first.map { Array($0.dropFirst(offset).prefix(Self.partSize)) } ?? []
     }
 
     /// Adds the answer to the packets so far, and moves on to the next part. Returns false at the end.

@@ -22,12 +22,12 @@ package struct ServerRecords: Sendable {
     private var layout = ReplicationLayouts.contact(withFlagBits: false)
     /// The index of each of them.
     private var otherIDs: [RecordID: Int] = [:]
-    private let sync: [[UInt8]]
+    private let sync: SyncPackets
     let packets: RecordPackets
     private let ids: RecordIDs
 
     /// Reads the packets of syncs. Returns nil if one cannot be read.
-    package init?(_ sync: [[UInt8]], _ packets: RecordPackets, _ ids: RecordIDs) {
+    package init?(_ sync: SyncPackets, _ packets: RecordPackets, _ ids: RecordIDs) {
         (self.sync, self.packets, self.ids) = (sync, packets, ids)
         for (number, packet) in sync.enumerated() {
             guard let content = SyncContent(packet, sentWith: packets.messages) else { return nil }
@@ -75,9 +75,9 @@ package struct ServerRecords: Sendable {
     }
 
     func version(of contact: Contact) -> RecordVersion? {
-        let (packet, chunk) = (sync[Int(contact.packet)], contact.chunk)
-        return packets.decode(ContactSyncChunk.self, packet, Int(chunk.lowerBound)..<Int(chunk.upperBound), layout)
-            .flatMap { packets.packet(of: $0, in: packet, layout) }.flatMap(packets.version)
+        let chunk = sync[Int(contact.packet), Int(contact.chunk.lowerBound)..<Int(contact.chunk.upperBound)]
+        return packets.decode(ContactSyncChunk.self, chunk, chunk.indices, layout)
+            .flatMap { packets.packet(of: $0, in: chunk, layout) }.flatMap(packets.version)
     }
 
     /// Returns whether the server has the contact at an index more than once.

@@ -167,7 +167,7 @@ final class HealingService: Sendable {
     }
 
     /// - Parameter packets: nil if a sync has failed.
-    func endSnapshot(_ packets: [[UInt8]]?) async throws {
+    func endSnapshot(_ packets: SyncPackets?) async throws {
         guard let (format, ids) = try await thread.act({ healer, _ in (healer.packets, healer.ids) }) else { return }
         let records = try await Self.worker.offload { packets.flatMap { ServerRecords($0, format, ids) } }
         try await thread.act { $0.endReading(records, at: $1) }

@@ -19,7 +19,7 @@ final class OperatorRepair: Sendable {
     private let thread: HealerThread
     private let failures: SharedValue<[Int32: PeerFailure]>
     /// The snapshot that another agent is fetching.
-    private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: TimePoint)?>(nil)
+    private let offered = SharedValue<(ticket: Int32, packets: SyncPackets, usedAt: TimePoint)?>(nil)
     private let isPlanning = SharedValue(false)
 
     private static let byteLimit = 1 << 30
@@ -98,17 +98,17 @@ final class OperatorRepair: Sendable {
         return try (result ?? .failure(ServerFailure("the agent has just started"))).get()
     }
 
-    private func snapshot(of kinds: [Kind]) async throws -> [[UInt8]] {
+    private func snapshot(of kinds: [Kind]) async throws -> SyncPackets {
         try await snapshots.snapshot(of: kinds.filter(heals))
     }
 
-    private func read(_ kinds: [Kind]) async throws -> [[UInt8]] {
+    private func read(_ kinds: [Kind]) async throws -> SyncPackets {
         do { return try await snapshot(of: kinds) } catch  where !Task.isCancelled {
             throw ServerFailure("the records of node \(place.node) cannot be read: \(error)")
         }
     }
 
-    private func fetch(_ kinds: [Kind], of node: Int32) async throws -> [[UInt8]] {
+    private func fetch(_ kinds: [Kind], of node: Int32) async throws -> SyncPackets {
         var request = SnapshotRequest(ticket: .random(in: 1 ... .max), kinds: kinds)
         var packets: [[UInt8]] = []
         var size = 0
@@ -122,7 +122,7 @@ final class OperatorRepair: Sendable {
                 let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
                 throw ServerFailure("the records of node \(node) cannot be read: \(reason)")
             }
-            guard request.take(part, into: &packets) else { return packets }
+            guard request.take(part, into: &packets) else { return SyncPackets(packets) }
             size += part.count + 64
         }
         throw ServerFailure("node \(node) has too many records to compare")

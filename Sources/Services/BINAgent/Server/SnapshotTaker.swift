@@ -21,7 +21,7 @@ final class SnapshotTaker: Sendable {
     /// The request of an operator, which waits for no other reader.
     private struct Order {
         let kinds: [Kind]
-        let result = SharedValue<Result<[[UInt8]], ServerFailure>?>(nil)
+        let result = SharedValue<Result<SyncPackets, ServerFailure>?>(nil)
         let alarm = Alarm()
     }
 
@@ -50,7 +50,7 @@ final class SnapshotTaker: Sendable {
     private var milliseconds: Int64 { Int64((TimePoint.now - start) / .milliseconds(1)) }
 
     /// Returns the packets of syncs that begin after this call.
-    func snapshot(of kinds: [Kind]) async throws -> [[UInt8]] {
+    func snapshot(of kinds: [Kind]) async throws -> SyncPackets {
         let order = Order(kinds: kinds)
         orders.act { $0.append(order) }
         alarm.ring()
@@ -98,7 +98,7 @@ final class SnapshotTaker: Sendable {
     /// Reads some kinds for all readers.
     /// - Parameter keepsAll: whether to return the packets.
     private func take(_ due: [Kind: SyncReason], keepsAll: Bool, _ scheduler: inout SyncScheduler) async throws
-        -> Result<[[UInt8]], ServerFailure>
+        -> Result<SyncPackets, ServerFailure>
     {
         let kinds = Kind.allCases.filter { due[$0] != nil }
         let synced = kinds.filter {
@@ -109,7 +109,7 @@ final class SnapshotTaker: Sendable {
         for service in keepsAll || !local.isBehind ? local.healing?.all ?? [] : [] {
             readers.append((service, try await service.beginSnapshot(of: synced)))
         }
-        var results: [Kind: Result<[[UInt8]], ServerFailure>] = [:]
+        var results: [Kind: Result<SyncPackets, ServerFailure>] = [:]
         for kind in kinds {
             let isKept = keepsAll || readers.contains { $0.kinds.contains(kind) }
             let begin = milliseconds
@@ -120,7 +120,7 @@ final class SnapshotTaker: Sendable {
             scheduler.noteEnd(of: kind, outcome, cost: milliseconds - begin, at: milliseconds)
             if isKept { results[kind] = packets }
         }
-        func packets(of kinds: [Kind]) -> Result<[[UInt8]], ServerFailure> {
+        func packets(of kinds: [Kind]) -> Result<SyncPackets, ServerFailure> {
             kinds.compactMap { results[$0] }.reduce(.success([])) { sum, next in
                 sum.flatMap { earlier in next.map { earlier + $0 } }
             }
@@ -133,7 +133,7 @@ final class SnapshotTaker: Sendable {
 
     /// - Parameter isKept: whether the healer or an operator needs the packets.
     private func read(_ kind: Kind, for reason: SyncReason, isKept: Bool) async -> (
-        SyncScheduler.Outcome, Result<[[UInt8]], ServerFailure>
+        SyncScheduler.Outcome, Result<SyncPackets, ServerFailure>
     ) {
         do {
             guard let shared = ClusterRecord.Kind(kind) else {
@@ -156,13 +156,11 @@ final class SnapshotTaker: Sendable {
     }
 
     private func sync(_ kind: ClusterRecord.Kind, from donor: SourceNode, for reason: SyncReason, isKept: Bool)
-        async throws -> [[UInt8]]
+        async throws -> SyncPackets
     {
-        let packets = SharedValue<[[UInt8]]>([])
+        let packets = SharedValue<SyncPackets>([])
         let keep: SyncReceiver = { bytes, _ in
-            guard isKept else { return }
-            let packet = bytes.array
-            packets.act { $0.append(packet) }
+            if isKept { packets.act { $0.append(bytes) } }
         }
         let outcome = await local.replica.read(kind, from: donor, share: keep)
         if outcome != nil || isKept { reason.count(syncOf: kind.capability) }
@@ -175,18 +173,16 @@ final class SnapshotTaker: Sendable {
     }
 
     /// Reads a kind that the replica does not keep, and returns the packets for the healer.
-    private func share(_ kind: Kind, for reason: SyncReason, isKept: Bool) async throws -> [[UInt8]] {
+    private func share(_ kind: Kind, for reason: SyncReason, isKept: Bool) async throws -> SyncPackets {
         let (readers, begin) = (local.syncRequests.take(kind), TimePoint.now)
         let service = isKept ? local.healing?.service(of: kind) : nil
         let healed = service?.isLinked == true ? service?.place?.cluster : nil
-        let kept = SharedValue<[[UInt8]]>([])
+        let kept = SharedValue<SyncPackets>([])
         do {
             for cluster in readers.isEmpty ? [healed].compactMap(\.self) : local.logs.members.joinedClusters {
                 try await sync(kind, in: cluster, for: reason) { bytes, header in
                     for reader in readers { reader.receive(bytes, header) }
-                    guard cluster == healed else { return }
-                    let packet = bytes.array
-                    kept.act { $0.append(packet) }
+                    if cluster == healed { kept.act { $0.append(bytes) } }
                 }
             }
         } catch {

@@ -163,7 +163,7 @@ package struct ModelServer: Sendable {
 
     /// Returns the records as the agent of this server gets them.
     package func snapshot(of kinds: [RecordVersion.Kind], for agent: Healer) -> ServerRecords? {
-        var records = ServerRecords(kinds.contains(.contact) ? contactSync : [], agent.packets, agent.ids)
+        var records = ServerRecords(kinds.contains(.contact) ? SyncPackets(contactSync) : [], agent.packets, agent.ids)
         var others = kinds.contains(.dialog) ? dialogs.map { $0.packet(routing: routing) } : []
         if kinds.contains(.gateway) { others += gateways.keys.sorted().flatMap(packets(ofGateway:)) }
         if kinds.contains(.cache) { others += cache.keys.sorted().flatMap(packets(ofKey:)) }
