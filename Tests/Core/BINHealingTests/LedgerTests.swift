@@ -33,6 +33,15 @@ import Testing
         #expect(stored.allSatisfy { samples.unpack($1.span.bytes, length: $0.count) == $0 })
     }
 
+    @Test(arguments: ["4930555012", "0000000000"])
+    func `a text that a packet repeats is stored once`(name: String) {
+        var (samples, packed) = (PacketSamples(), [UInt8]())
+        let packet = Array("\(name) sip:\(name)@192.0.2.1;line=\(name)".utf8)
+        samples.pack(packet, into: &packed)
+        #expect(packed.count <= packet.count - name.count)
+        #expect(samples.unpack(packed.span.bytes, length: packet.count) == packet)
+    }
+
     @Test mutating func `an entry keeps each of its values`() throws {
         var entry = try Self.entry(7, cseq: .max)
         (entry.state, entry.origin, entry.slack, entry.overruledAt) = (.abandoned, .min, 1 << 49, 3)

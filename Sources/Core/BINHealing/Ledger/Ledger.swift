@@ -31,11 +31,11 @@ struct Ledger: Sendable {
 
     // MARK: Reading
 
-    subscript(id: RecordID) -> LedgerEntry? { entries.place(of: id).map(entries.entry) }
+    subscript(id: RecordID) -> LedgerEntry? { entries.place(of: id).map { entries.entry(at: $0) } }
 
     subscript(key: RecordVersion.Key) -> LedgerEntry? { self[ids.id(of: key)] }
 
-    func outline(of id: RecordID) -> LedgerEntry? { entries.place(of: id).map(entries.outline) }
+    func outline(of id: RecordID) -> LedgerEntry? { entries.place(of: id).map { entries.outline(at: $0) } }
 
     func outline(of key: RecordVersion.Key) -> LedgerEntry? { outline(of: ids.id(of: key)) }
 

@@ -1,7 +1,7 @@
 import BINReplica
 import BINWire
 
-/// The memory of the entries of a ledger: about 120 bytes for a contact.
+/// The memory of the entries of a ledger: about 115 bytes for a contact.
 ///
 /// Unpacking a whole entry takes several allocations. So searches look at ``LedgerEntry/outline(in:)``.
 struct PackedEntries: Sendable {

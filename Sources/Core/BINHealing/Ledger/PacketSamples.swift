@@ -12,6 +12,8 @@ struct PacketSamples: Sendable {
         case same = 0x40
         /// The same at another position, which follows in two bytes.
         case jump = 0x80
+        /// The bytes occur earlier in this packet, such as the user's name in a URI. Their offset follows in one byte.
+        case again = 0xC0
 
         static let longest = 64
     }
@@ -48,12 +50,24 @@ struct PacketSamples: Sendable {
         let samples = bytes.span.bytes
         // The bytes from `pending` to `offset` have no match.
         var (pending, offset, position) = (0, 0, 0)
+        // The offset of a literal for each hash of four bytes.
+        var literals = InlineArray<256, UInt8>(repeating: 0)
         while offset < packet.byteCount {
             var (step, length) = (Step.same, Self.match(packet, offset, samples, position))
+            var earlier: UInt8 = 0
             if length < 8, offset + 4 <= packet.byteCount {
-                let other = Int(positions[Self.slot(packet.uint32(uncheckedAt: offset))])
+                let slot = Self.slot(packet.uint32(uncheckedAt: offset))
+                let other = Int(positions[slot])
                 let otherLength = Self.match(packet, offset, samples, other)
-                if otherLength > max(length + 2, 4) { (step, length, position) = (.jump, otherLength, other) }
+                earlier = literals[slot & 0xFF]
+                let ownLength = earlier < offset ? Self.match(packet, offset, packet, Int(earlier)) : 0
+                if otherLength > max(length + 2, 4, ownLength) {
+                    (step, length, position) = (.jump, otherLength, other)
+                } else if ownLength > max(length + 1, 3) {
+                    (step, length) = (.again, ownLength)
+                } else if length <= 2, let literal = UInt8(exactly: offset) {
+                    literals[slot & 0xFF] = literal
+                }
             }
             guard length > 2 else {
                 (offset, position) = (offset + 1, position + 1)
@@ -62,6 +76,7 @@ struct PacketSamples: Sendable {
             Self.append(literal: packet.extracting(pending..<offset), to: &output)
             output.append(step.rawValue | UInt8(length - 1))
             if step == .jump { output.append(littleEndian: UInt16(position)) }
+            if step == .again { output.append(earlier) }
             (offset, position) = (offset + length, position + length)
             pending = offset
         }
@@ -100,6 +115,10 @@ struct PacketSamples: Sendable {
             if step == Step.literal.rawValue {
                 packet.append(packed.extracting(offset..<offset + length))
                 offset += length
+            } else if step == Step.again.rawValue {
+                let earlier = Int(packed.uint8(uncheckedAt: offset))
+                for index in earlier..<earlier + length { packet.append(packet[index]) }
+                offset += 1
             } else {
                 if step == Step.jump.rawValue {
                     (position, offset) = (Int(packed.uint16(uncheckedAt: offset)), offset + 2)
