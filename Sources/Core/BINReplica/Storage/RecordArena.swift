@@ -3,7 +3,9 @@ import BINWire
 /// Memory for records of different sizes. Copies of an arena share all unchanged chunks, so snapshots are cheap.
 struct RecordArena: Sendable {
     /// The size of a chunk in bytes. Records never cross the end of their chunk.
-    static let chunkSize = 1 << 18
+    ///
+    /// The 64 bytes are for the headers of the array and of the allocator, which would otherwise need another page.
+    static let chunkSize = 1 << 18 - 64
     /// The number of bytes in a unit. Record sizes and places are counted in units.
     static let unit = 8
     /// The maximum size of a record, in bytes: twice the maximum packet size.
@@ -57,11 +59,13 @@ struct RecordArena: Sendable {
             // Place 0 means "no record", so the first unit of the first chunk stays unused.
             bump = chunks.count == 1 ? RecordArena.unit : 0
         }
-        let place = UInt32((chunks.count - 1) * (RecordArena.chunkSize / RecordArena.unit) + bump / RecordArena.unit)
+        let place = unusedPlace
         bump += size
         usedBytes += size
         return place
     }
+
+    private var unusedPlace: UInt32 { UInt32(chunks.count - 1) << Self.unitBits + UInt32(bump / Self.unit) }
 
     private mutating func take(_ index: Int, _ units: Int) -> UInt32 {
         let place = free[index]
@@ -105,10 +109,7 @@ struct RecordArena: Sendable {
     /// Adds the unused end of the last chunk to the free records.
     private mutating func releaseTail() {
         guard !chunks.isEmpty, bump < RecordArena.chunkSize else { return }
-        let units = RecordArena.chunkSize / RecordArena.unit
-        addFree(
-            UInt32((chunks.count - 1) * units + bump / RecordArena.unit),
-            (RecordArena.chunkSize - bump) / RecordArena.unit)
+        addFree(unusedPlace, (RecordArena.chunkSize - bump) / RecordArena.unit)
         bump = RecordArena.chunkSize
     }
 
