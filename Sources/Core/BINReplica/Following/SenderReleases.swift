@@ -4,7 +4,6 @@ package import BINWire
 /// The releases of the nodes that send to a follower. Detection is slow, so it reads only packets that can tell more.
 package struct SenderReleases: Sendable {
     private struct Sender {
-        var detector = ReleaseDetector()
         var possible = ReleaseSet.all
         var release = Release.newest
         /// The forms of headers that the detector has read.
@@ -19,6 +18,8 @@ package struct SenderReleases: Sendable {
     /// The releases that servers have named on their management interfaces. Packets overrule them after an upgrade.
     private var named: [Int32: Release] = [:]
     private var senders: [Int32: Sender] = [:]
+    /// Kept outside of `Sender`, because each packet copies that, and a detector is large.
+    private var detectors: [Int32: ReleaseDetector] = [:]
 
     package init() {}
 
@@ -44,12 +45,10 @@ package struct SenderReleases: Sendable {
     }
 
     /// Returns whether many packets in a row have shown the same release.
-    func isWellKnown(_ node: Int32) -> Bool {
-        senders.index(forKey: node).map { senders.values[$0].packets >= 1000 } ?? false
-    }
+    func isWellKnown(_ node: Int32) -> Bool { senders[node]?.packets ?? 0 >= 1000 }
 
     /// Forgets what was detected, because the node may have been replaced.
-    package mutating func forget(_ node: Int32) { senders[node] = nil }
+    package mutating func forget(_ node: Int32) { (senders[node], detectors[node]) = (nil, nil) }
 
     /// Returns the release in which to read a packet.
     /// - Parameter looksCloser: whether to examine the packet even if its header has a known form.
@@ -58,19 +57,18 @@ package struct SenderReleases: Sendable {
     {
         if let release = stated[node] ?? common { return release }
         let form = Int(header.type) << 32 ^ Int(header.version) << 16 ^ Int(header.capability.length)
-        if !looksCloser, let index = senders.index(forKey: node), senders.values[index].forms.contains(form) {
-            return senders.values[index].release
-        }
+        if !looksCloser, let sender = senders[node], sender.forms.contains(form) { return sender.release }
         var sender = senders.removeValue(forKey: node) ?? Sender()
+        var detector = detectors.removeValue(forKey: node) ?? ReleaseDetector()
         // The detector names only published releases. Packets that fit none of them come from the development branch.
-        let published = sender.detector.release(ofSenderOf: bytes, header)
-        if let release = published ?? sender.detector.releases.releases.first.flatMap({ $0 > .newest ? $0 : nil }) {
+        let published = detector.release(ofSenderOf: bytes, header)
+        if let release = published ?? detector.releases.releases.first.flatMap({ $0 > .newest ? $0 : nil }) {
             if release != sender.release { (sender.forms, sender.packets) = ([], 0) }
             sender.packets += 1
-            (sender.release, sender.possible) = (release, sender.detector.releases)
+            (sender.release, sender.possible) = (release, detector.releases)
             if !sender.forms.contains(form) { sender.forms.append(form) }
         }
-        if senders.count < ClustererLimits.nodes { senders[node] = sender }
+        if senders.count < ClustererLimits.nodes { (senders[node], detectors[node]) = (sender, detector) }
         return sender.release
     }
 }
