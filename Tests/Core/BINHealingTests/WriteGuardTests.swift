@@ -108,11 +108,15 @@ import Testing
         #expect(pair.servers[1].cache.isEmpty == (ignored == nil))
     }
 
-    @Test func `a claim is confirmed by a recent packet, and refuted only by a later snapshot`() throws {
+    private func registration() throws -> (RecordVersion, RecordID, RecordIDs) {
         var server = ModelServer(1)
         let version = try #require(server.register(Pair.contact("alice")).compactMap(Pair.packets.version).first)
         let ids = RecordIDs(seed: 1)
-        let id = ids.id(of: version.key)
+        return (version, ids.id(of: version.key), ids)
+    }
+
+    @Test func `a claim is confirmed by a recent packet, and refuted only by a later snapshot`() throws {
+        let (version, id, ids) = try registration()
         var clock = ClusterClock(at: Instant(nanoseconds: 0, unixSeconds: 0))
         var holdings = Holdings()
         holdings.expectQuestions(at: clock.uptime)
@@ -127,6 +131,21 @@ import Testing
         holdings.beginReading(of: [.contact], at: clock.uptime)
         holdings.endReading(ServerRecords([], Pair.packets, ids), at: clock.uptime)
         #expect(claims.map { holdings.check($0, as: id, clock)?.isTrue } == [false, true])
+    }
+
+    @Test func `a change during a long reading overrules its snapshot`() throws {
+        let (version, id, ids) = try registration()
+        var clock = ClusterClock(at: Instant(nanoseconds: 0, unixSeconds: 0))
+        var holdings = Holdings()
+        holdings.beginReading(of: [.contact], at: clock.uptime)
+        holdings.noteChange(of: id, to: version, at: clock.uptime)
+        for second in 1...Int64(20) {
+            _ = clock.advance(to: Instant(nanoseconds: second * 1_000_000_000, unixSeconds: second))
+            if second == 10 { holdings.endReading(ServerRecords([], Pair.packets, ids), at: clock.uptime) }
+            holdings.sweep(at: clock.uptime)
+        }
+        let claim = AskedClaim(number: 1, claim: Claim(version.key, stamp: version.stamp), since: clock.now)
+        #expect(holdings.check(claim, as: id, clock)?.isTrue == true)
     }
 
     @Test func `more differences than fit into the open questions heal in both directions`() {

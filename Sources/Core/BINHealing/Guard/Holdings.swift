@@ -10,11 +10,14 @@ struct Holdings: Sendable {
         let validUntil: Uptime
     }
 
+    /// The version is nil if the result is unknown, as after a write that the server may have refused.
+    private typealias Change = (version: RecordVersion?, time: Uptime)
+
     /// The kinds that are being read, and the start of that.
     private var reading: (kinds: [Kind], start: Uptime)?
     private var snapshots: [Kind: Snapshot] = [:]
-    /// The latest change of each record. Its version is nil if the result is unknown, as after a write that the server may have refused.
-    private var changes: [RecordID: (version: RecordVersion?, time: Uptime)] = [:]
+    /// The latest change of each record, in two generations that `time` divides. A sweep drops the older generation whole.
+    private var changes: (older: [RecordID: Change], time: Uptime, newer: [RecordID: Change]) = ([:], .distantPast, [:])
     /// The latest time at which a claim of each kind had to wait for a snapshot.
     private var neededAt: [Kind: Uptime] = [:]
     private var askedAt = Uptime.distantPast
@@ -33,8 +36,8 @@ struct Holdings: Sendable {
     /// - Parameter version: nil if the present state is unknown.
     mutating func noteChange(of id: RecordID, to version: RecordVersion?, at uptime: Uptime) {
         guard isReading || !snapshots.isEmpty || uptime - askedAt < Periods.probingRound else { return }
-        if changes.count >= Self.changeLimit { forget() }
-        changes[id] = (version, uptime)
+        if changes.older.count + changes.newer.count >= Self.changeLimit { forget() }
+        changes.newer[id] = (version, uptime)
     }
 
     mutating func beginReading(of kinds: [Kind], at uptime: Uptime) { reading = (kinds, uptime) }
@@ -55,7 +58,7 @@ struct Holdings: Sendable {
     mutating func forget() {
         reading?.kinds = []
         snapshots = [:]
-        changes = [:]
+        changes = ([:], .distantPast, [:])
     }
 
     /// Drops the snapshots and changes that are too old to answer a claim.
@@ -64,9 +67,8 @@ struct Holdings: Sendable {
         sweptAt = uptime
         if !snapshots.isEmpty { snapshots = snapshots.filter { $1.validUntil >= uptime } }
         if !neededAt.isEmpty { neededAt = neededAt.filter { uptime - $1 < Periods.staleLog } }
-        guard !changes.isEmpty else { return }
         let oldest = snapshots.values.reduce(reading?.start ?? uptime) { min($0, $1.start) }
-        changes = changes.filter { $1.time >= min(oldest, uptime + -Periods.staleLog) }
+        if changes.time < min(oldest, uptime + -Periods.staleLog) { changes = (changes.newer, uptime, [:]) }
     }
 
     /// Returns whether a claim is true, and the version on the server; nil until a snapshot has shown that.
@@ -87,9 +89,9 @@ struct Holdings: Sendable {
         return nil
     }
 
-    private func latest(_ id: RecordID, _ kind: Kind, at uptime: Uptime) -> (version: RecordVersion?, time: Uptime)? {
+    private func latest(_ id: RecordID, _ kind: Kind, at uptime: Uptime) -> Change? {
         let snapshot = snapshots[kind].flatMap { $0.validUntil >= uptime ? $0 : nil }
-        if let change = changes[id], change.time >= snapshot?.start ?? .distantPast {
+        if let change = changes.newer[id] ?? changes.older[id], change.time >= snapshot?.start ?? .distantPast {
             let isPresent = snapshot != nil || uptime - change.time <= Periods.staleLog
             return isPresent && change.version != nil ? change : nil
         }
