@@ -55,6 +55,16 @@ import Testing
         }
     }
 
+    @Test func `a handover needs no thread of the concurrency pool, which other work can keep busy`() async throws {
+        try await FloatingPair.run { pair in
+            let before = pair.site.network.strayReads
+            pair[1].hasCarrier = false
+            let seen = try await pair.watch(for: 5)
+            #expect(seen.outage < 3.5 && pair.holders == [2])
+            #expect(pair.site.network.strayReads == before)
+        }
+    }
+
     @Test func `changes by other programs are undone at once, unless failover is paused`() async throws {
         try await FloatingPair.run { pair in
             pair[1].addresses = []

@@ -44,6 +44,9 @@ package final class SimulatedSite: @unchecked Sendable {
 
     package var elapsed: Duration { time.now - start }
 
+    /// How often tasks that have left their program's executor have read the clock.
+    package var strayReads: Int { time.strayReads }
+
     var unixNanoseconds: Int64 { firstUnixTime * 1_000_000_000 + elapsed.wholeNanoseconds }
 
     package static func address(of number: Int32) -> IPAddress { IPAddress(192, 0, 2, UInt8(number)) }

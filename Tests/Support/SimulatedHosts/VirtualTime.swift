@@ -21,11 +21,24 @@ final class VirtualTime: @unchecked Sendable {
     private var holds = 0
     /// A moment on both clocks, if this one follows the wall clock.
     private var anchor: (date: Date, time: TimePoint)?
+    private var owner: pthread_t?
+    private var foreignReads = 0
 
-    var now: TimePoint { condition.withLock { present } }
+    var now: TimePoint {
+        condition.withLock {
+            if let owner, owner != pthread_self() { foreignReads += 1 }
+            return present
+        }
+    }
+
+    /// How often other threads have read the clock. It does not wait for their tasks.
+    var strayReads: Int { condition.withLock { foreignReads } }
 
     func start() {
-        let thread = Thread { while let work = self.next() { for job in work { job() } } }
+        let thread = Thread {
+            self.change { self.owner = pthread_self() }
+            while let work = self.next() { for job in work { job() } }
+        }
         thread.stackSize = 8 << 20
         thread.start()
     }

@@ -5,6 +5,7 @@ import LibC
 import Logging
 import ManagementProtocol
 import NIOPosix
+import Scheduling
 
 /// Registers trunks by switching them off and on, for which the server has no single command (MI-20).
 ///
@@ -39,7 +40,7 @@ struct TrunkSwitcher: Sendable {
         for trunk in trunks where !Task.isCancelled {
             guard await isOwner() else { break }
             // This task is unstructured, so that it switches the trunk on during a shutdown, too.
-            let isOn = await Task { [client] in
+            let isOn = await Task(executorPreference: Current.executor) { [client] in
                 try? await client.change(trunk, .disable, within: Self.timeout)
                 return (try? await client.change(trunk, .enable, within: Self.timeout)) != nil
             }.value
@@ -63,7 +64,7 @@ struct TrunkSwitcher: Sendable {
 
     private func store(_ trunks: [Trunk.Name]) async {
         guard let file else { return }
-        let failure = await Task {
+        let failure = await Task(executorPreference: Current.executor) {
             try await NIOThreadPool.singleton.offload {
                 guard !trunks.isEmpty else { return _ = unlink(file) }
                 WholeFile(file).createFolders()

@@ -50,7 +50,7 @@ package struct ShellCommand: Sendable {
         guard let pipe = Self.pipe() else { return "there are too many open files" }
         defer { for end in [pipe.readEnd, pipe.writeEnd] { try? end.close() } }
         // This task is unstructured, so that it goes on while a cancelled command ends.
-        let renewal = Task { [end = pipe.writeEnd] in
+        let renewal = Task(executorPreference: Current.executor) { [end = pipe.writeEnd] in
             var next = TimePoint.now
             while !Task.isCancelled {
                 let left = await remaining()

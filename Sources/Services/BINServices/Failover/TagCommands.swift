@@ -86,7 +86,9 @@ package struct TagCommands: Service {
             if let change {
                 let isAdopted = fence == TagKeeper.adoptedWork
                 fence = change
-                work = Task { await start(tag, fence: change, isAdopted: isAdopted) }
+                work = Task(executorPreference: Current.executor) {
+                    await start(tag, fence: change, isAdopted: isAdopted)
+                }
             } else if let last = fence {
                 fence = nil
                 await commands.end(tag, fence: last)
