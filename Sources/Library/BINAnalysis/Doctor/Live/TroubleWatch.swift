@@ -14,16 +14,17 @@ package struct TroubleWatch: Sendable {
         package fileprivate(set) var seen: CaptureTime
         /// The time since which the cause has had its rule and place.
         fileprivate let named: CaptureTime
-        /// Whether the trouble has begun during the recovery from an outage.
-        fileprivate var followsOutage = false
-        /// Whether it has begun during the recovery from any failure of links that has counted.
-        fileprivate var followsFailure = false
+        /// The recovery during which the trouble has begun.
+        fileprivate var recovery = Recovery.none
         /// The end of the latest calm before the trouble.
         fileprivate let calmEnd: CaptureTime?
         fileprivate var counts = false
 
         fileprivate var duration: Double { seen.seconds(since: since) }
     }
+
+    /// The cases are ordered by the number of symptoms that they explain.
+    fileprivate enum Recovery: Comparable { case none, fromFailedLink, fromOutage }
 
     private var known: [Trouble] = []
     /// The outages and symptoms that have counted, and have ended within the time of a recovery.
@@ -71,7 +72,7 @@ package struct TroubleWatch: Sendable {
                 continue
             } else if now.seconds(since: trouble.seen) < Self.symptomTime {
                 known.append(trouble)
-            } else if trouble.cause.isSymptom, !trouble.followsFailure, !Self.isOfRecovery(trouble, in: picture) {
+            } else if trouble.cause.isSymptom, trouble.recovery == .none, !Self.isOfRecovery(trouble, in: picture) {
                 trouble.first = trouble.cause
                 brief.append(trouble)
             }
@@ -93,12 +94,11 @@ package struct TroubleWatch: Sendable {
         let cause = trouble.cause
         for former in gone where !former.counts && cause.replaces(former.cause) {
             trouble.since = min(trouble.since, former.since)
-            trouble.followsOutage = trouble.followsOutage || former.followsOutage
+            trouble.recovery = max(trouble.recovery, former.recovery)
         }
         gone.removeAll { !$0.counts && cause.replaces($0.cause) }
         for former in gone + failures where former.counts && cause.replaces(former.cause) {
-            trouble.followsFailure = true
-            trouble.followsOutage = trouble.followsOutage || former.cause.isOutage
+            trouble.recovery = max(trouble.recovery, former.cause.isOutage ? .fromOutage : .fromFailedLink)
         }
         let formers = gone.indices.filter { gone[$0].counts && cause.replaces(gone[$0].cause) }
         guard Self.hasSettled(trouble, in: picture) else {
@@ -127,7 +127,7 @@ package struct TroubleWatch: Sendable {
 
     /// Returns whether the end of an outage, or the start of a server at its place, explains a symptom.
     private static func isOfRecovery(_ trouble: Trouble, in picture: ClusterPicture) -> Bool {
-        trouble.followsOutage
+        trouble.recovery == .fromOutage
             || trouble.cause.place.nodes.contains { node in
                 guard let start = picture.runs[node]?.lowerBound else { return false }
                 let hasRecovered = trouble.calmEnd.map { $0.seconds(since: start) >= symptomTime } == true
