@@ -24,7 +24,9 @@ package struct ProbeHistory: Sendable {
 
     package func isProven(_ socket: HostAndPort) -> Bool { proven.contains(socket) }
 
-    /// Takes the tags whose addresses the probing host has. The loss of one can take the route that the answers have needed.
+    /// Notes the tags whose addresses the probing host has.
+    ///
+    /// After the loss of an address, no socket counts as proven, because its answers may have needed the route of that address.
     package mutating func noteAddresses(of tags: Set<WireName>) {
         if !exchange(&ownTags, with: tags).isSubset(of: tags) { proven = [] }
     }
