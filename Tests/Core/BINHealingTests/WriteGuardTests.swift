@@ -148,6 +148,24 @@ import Testing
         #expect(holdings.check(claim, as: id, clock)?.isTrue == true)
     }
 
+    @Test func `changes of an earlier generation do not displace the present ones`() throws {
+        let (version, id, _) = try registration()
+        let clock = ClusterClock(at: Instant(nanoseconds: 0, unixSeconds: 0))
+        var holdings = Holdings()
+        func flood() {
+            for number in 0..<UInt64(110_000) {
+                holdings.noteChange(of: RecordID(group: 0, record: number), to: nil, at: clock.uptime)
+            }
+        }
+        holdings.expectQuestions(at: clock.uptime)
+        flood()
+        holdings.sweep(at: clock.uptime)
+        holdings.noteChange(of: id, to: version, at: clock.uptime)
+        flood()
+        let claim = AskedClaim(number: 1, claim: Claim(version.key, stamp: version.stamp), since: clock.now)
+        #expect(holdings.check(claim, as: id, clock)?.isTrue == true)
+    }
+
     @Test func `more differences than fit into the open questions heal in both directions`() {
         var pair = pair([[], []])
         pair.partition {

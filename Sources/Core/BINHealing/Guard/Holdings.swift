@@ -23,6 +23,7 @@ struct Holdings: Sendable {
     private var askedAt = Uptime.distantPast
     private var sweptAt = Uptime.distantPast
 
+    /// The maximum number of changes in a generation.
     private static let changeLimit = 200_000
 
     var isReading: Bool { reading != nil }
@@ -36,7 +37,7 @@ struct Holdings: Sendable {
     /// - Parameter version: nil if the present state is unknown.
     mutating func noteChange(of id: RecordID, to version: RecordVersion?, at uptime: Uptime) {
         guard isReading || !snapshots.isEmpty || uptime - askedAt < Periods.probingRound else { return }
-        if changes.older.count + changes.newer.count >= Self.changeLimit { forget() }
+        if changes.newer.count >= Self.changeLimit { forget() }
         changes.newer[id] = (version, uptime)
     }
 
