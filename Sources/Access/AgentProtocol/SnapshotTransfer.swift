@@ -19,14 +19,15 @@ package struct SnapshotRequest: Hashable, Sendable {
         self.kinds = kinds
     }
 
-    package func part(of packets: some RandomAccessCollection<[UInt8]>) -> [UInt8] {
+    package func part(of packets: SyncPackets) -> [UInt8] {
         packets.dropFirst(packet).first.map { Array($0.dropFirst(offset).prefix(Self.partSize)) } ?? []
     }
 
     /// Adds the answer to the packets so far, and moves on to the next part. Returns false at the end.
-    package mutating func take(_ part: [UInt8], into packets: inout [[UInt8]]) -> Bool {
+    package mutating func take(_ part: [UInt8], into packets: inout SyncPackets) -> Bool {
         guard offset > 0 || !part.isEmpty else { return false }
-        packets.append((offset > 0 ? packets.popLast() ?? [] : []) + part)
+        let whole = (offset > 0 ? packets.popLast() ?? [] : []) + part
+        packets.append(whole.span.bytes)
         offset = part.count < Self.partSize ? 0 : offset + part.count
         if offset == 0 { packet += 1 }
         return true

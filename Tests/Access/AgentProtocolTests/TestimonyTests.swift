@@ -35,13 +35,13 @@ import Testing
 
     @Test(arguments: [[], [1], [44_000, 43_999, 65_535, 7]])
     func `a snapshot arrives whole in parts`(lengths: [Int]) throws {
-        let packets = lengths.map { (0..<$0).map(UInt8.init(truncatingIfNeeded:)) }
+        let packets = SyncPackets(lengths.map { (0..<$0).map(UInt8.init(truncatingIfNeeded:)) })
         var request = SnapshotRequest(ticket: 3, kinds: [.contact, .gateway])
-        var received: [[UInt8]] = []
+        var received: SyncPackets = []
         while case .askSnapshot(let asked) = try sent(.askSnapshot(request)), asked == request,
             case .snapshot(let part) = try sent(.snapshot(asked.part(of: packets))), request.take(part, into: &received)
         {}
-        #expect(received == packets)
+        #expect(received.elementsEqual(packets))
     }
 
     @Test(arguments: [

@@ -36,6 +36,13 @@ package struct SyncPackets: RandomAccessCollection, ExpressibleByArrayLiteral, S
         places.append((last, start..<start + packet.byteCount))
     }
 
+    package mutating func popLast() -> [UInt8]? {
+        guard let packet = last else { return nil }
+        let block = places.removeLast().block
+        blocks[block].removeLast(packet.count)
+        return packet
+    }
+
     /// Joins two lists without copying their blocks.
     package static func + (earlier: SyncPackets, later: SyncPackets) -> SyncPackets {
         var sum = earlier

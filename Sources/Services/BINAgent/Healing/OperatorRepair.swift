@@ -110,7 +110,7 @@ final class OperatorRepair: Sendable {
 
     private func fetch(_ kinds: [Kind], of node: Int32) async throws -> SyncPackets {
         var request = SnapshotRequest(ticket: .random(in: 1 ... .max), kinds: kinds)
-        var packets: [[UInt8]] = []
+        var packets: SyncPackets = []
         var size = 0
         let isInReach = try await act { healer, _ in !healer.unreadSources.contains(node) }
         let deadline = TimePoint.now + Self.timeout * 2
@@ -122,7 +122,7 @@ final class OperatorRepair: Sendable {
                 let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
                 throw ServerFailure("the records of node \(node) cannot be read: \(reason)")
             }
-            guard request.take(part, into: &packets) else { return SyncPackets(packets) }
+            guard request.take(part, into: &packets) else { return packets }
             size += part.count + 64
         }
         throw ServerFailure("node \(node) has too many records to compare")
