@@ -46,7 +46,7 @@ PARSERS = {
         ManagementProtocol/ListReading""",
     "configurations and logs of servers": "ServerFacts/Script/ Doctor/Logs/",
     "provisioning in YAML": "BINProvisioning/YAML BINProvisioning/Provisioning+YAML",
-    "messages between agents": "AgentProtocol/*+Coding AgentProtocol/Rows/",
+    "messages between agents": "AgentProtocol/*+Coding AgentProtocol/DeflatedMessage AgentProtocol/Rows/",
     "the healing log": "LedgerEntry+ PackedEntries",
     "frames for programs": "BINReplica/Streams/ChangeFrame BINReplica/Streams/FrameFields",
     "HTTP request bodies": "ProgramBody Contact+JSON OpenSIPSBIN/JSON/Settings",

@@ -20,6 +20,7 @@ extension AgentMessage {
         ]
         if let cluster { head.append(("inCluster", .of(cluster))) }
         if let run { head.append(("inRun", .of(run))) }
+        if inflates { head.append(("inflates", .bool(true))) }
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
@@ -28,6 +29,7 @@ extension AgentMessage {
         if case .snapshot(let part) = content { bytes += part }
         if case .askSite(_, _, _, let body, _) = content { bytes += body }
         if case .site(_, let body) = content { bytes += body }
+        if inflates, case .report = content, bytes.count <= Self.sizeLimit { return DeflatedMessage.deflate(bytes) }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty || report.examination != nil else {
             throw .tooLong
@@ -98,6 +100,7 @@ extension AgentMessage {
 
     package init(decoding bytes: [UInt8]) throws(AgentFault) {
         guard bytes.count <= Self.sizeLimit else { throw .tooLong }
+        let bytes = try DeflatedMessage.inflate(bytes)
         guard bytes.starts(with: Self.magic), let end = bytes.firstIndex(of: UInt8(ascii: "\n")),
             let object = try? JSONParser.parse(Array(bytes[Self.magic.count..<end])),
             let version = object["version"]?.int32, let number = object["number"]?.int32,
@@ -107,6 +110,7 @@ extension AgentMessage {
         self.init(known ?? .unknown(isAnswer: object["answer"] == .bool(true)), number: number, node: node)
         cluster = object["inCluster"]?.int32
         run = object["inRun"]?.int32
+        inflates = object["inflates"] == .bool(true)
     }
 
     /// Returns nil for an unknown type or kind of records.

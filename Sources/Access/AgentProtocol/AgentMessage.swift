@@ -70,6 +70,8 @@ package struct AgentMessage: Equatable, Sendable {
     /// The cluster of the gossip, and the process run of the agent that is asked (AG-25). Earlier versions send neither.
     package var cluster: Int32?
     package var run: Int32?
+    /// Whether the agent that asks can read a compressed report (AG-30). Earlier versions cannot.
+    package var inflates = false
 
     package init(_ content: Content, number: Int32, node: Int32) {
         self.content = content

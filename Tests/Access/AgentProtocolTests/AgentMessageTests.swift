@@ -112,6 +112,30 @@ import Testing
         #expect(throws: AgentFault.malformed) { try decode(members) }
     }
 
+    @Test func `a report is compressed only for an agent that can read that`() throws {
+        var report = HostReport()
+        report.findings = Array(repeating: ["rule": "node-down"], count: 50)
+        var message = AgentMessage(.report(report), number: 1, node: 1)
+        let plain = try message.encoded()
+        message.inflates = true
+        let short = try message.encoded()
+        #expect(plain.starts(with: "AGNT".utf8) && short.starts(with: "AGNZ".utf8) && short.count < plain.count / 2)
+        #expect(try AgentMessage(decoding: short) == message)
+        var tooLong = short
+        tooLong[5] = 255
+        for damaged in [Array(short.dropLast()), short + [0], tooLong] {
+            #expect(throws: AgentFault.malformed) { try AgentMessage(decoding: damaged) }
+        }
+    }
+
+    @Test func `a compressed message has its length before the deflate data`() throws {
+        let plain = Array((#"AGNT{"version":1,"number":7,"node":2,"type":"report"}"# + "\n").utf8)
+        let length = UInt8(plain.count)
+        let head: [UInt8] = [length, 0]
+        let storedBlock: [UInt8] = [1, length, 0, ~length, 255] + plain
+        #expect(try AgentMessage(decoding: Array("AGNZ".utf8) + head + storedBlock).content == .report(HostReport()))
+    }
+
     @Test func `a long report keeps its first findings`() throws {
         var report = HostReport()
         report.findings = (0..<200).map { ["summary": .string("\($0)" + String(repeating: "x", count: 1000))] }

@@ -4,7 +4,7 @@ import BINWire
 extension FuzzProperty {
     /// A message of an agent keeps its value, and no questions or answers make a comparison trap or go on for ever.
     static let agent = FuzzProperty(
-        "agent", largestInput: 2000, inputs: JSONInputs(examples: agentExamples + rowExamples)
+        "agent", largestInput: 2000, inputs: JSONInputs(examples: agentExamples + rowExamples + [deflatedExample])
     ) { input throws(Violation) in
         guard let message = try? AgentMessage(decoding: input.array) else { return }
         let again = try? AgentMessage(decoding: message.encoded())
@@ -38,6 +38,12 @@ extension FuzzProperty {
 
     private static let rowExamples = RowProperty.examples.map {
         Array((#"AGNT{"version":1,"number":7,"node":2,"type":"site","status":200}"# + "\n" + $0).utf8)
+    }
+
+    private static var deflatedExample: [UInt8] {
+        var message = AgentMessage(.report(HostReport()), number: 7, node: 2)
+        message.inflates = true
+        return (try? message.encoded()) ?? []
     }
 
     private static let agentExamples: [[UInt8]] = [
