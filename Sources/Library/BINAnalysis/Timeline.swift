@@ -29,7 +29,7 @@ public struct Timeline: CollectingSink {
 
         public var time: CaptureTime
         public var event: Event
-        /// What the event changed on each node, or why it changed nothing.
+        /// What the event changed on each node, or why it changed nothing. Unknown effects on older records are left out.
         public var effects: [Effect] = []
     }
 
@@ -52,6 +52,11 @@ public struct Timeline: CollectingSink {
         public var change: ReplicaChange
         /// The URI of the changed contact, the Call-ID of the changed dialog, or the changed address of record.
         public var name: String?
+
+        fileprivate var missesRecord: Bool {
+            guard case .ignored(let reason) = change.action else { return false }
+            return [.unknownAddressOfRecord, .unknownContact, .unknownDialog].contains(reason)
+        }
     }
 
     /// The contacts and dialogs of the user or call on one node.
@@ -91,6 +96,8 @@ public struct Timeline: CollectingSink {
     private var interpreter: Interpreter
     private var description = PacketDescription()
     private var changes = ReplicaChanges()
+    /// Whether a node has sent a change of a record from before the first packet. The others may have such records, too.
+    private var hasOlderRecords = false
     private let report: (Entry) -> Void
 
     init(of subject: Subject, in capture: CaptureNodes, _ report: @escaping (Entry) -> Void) {
@@ -154,6 +161,8 @@ public struct Timeline: CollectingSink {
                 apply(bytes, header, route, at: index, origin.time, groups, &effects)
             }
         }
+        if effects.joined().contains(where: { $0.node == route.sender && $0.missesRecord }) { hasOlderRecords = true }
+        if hasOlderRecords { effects = effects.map { $0.filter { !$0.missesRecord } } }
         func name(_ endpoint: IPEndpoint) -> String {
             capture.node(at: endpoint.address)?.name ?? endpoint.description
         }

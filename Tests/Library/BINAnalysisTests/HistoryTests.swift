@@ -173,6 +173,23 @@ import Testing
         #expect(history.rates.packets == ["usrloc-contact-repl": [1]])
     }
 
+    @Test(arguments: [false, true])
+    func `a story does not say that a server has ignored its own delete`(hasInsert: Bool) throws {
+        let start = CaptureTime(nanosecondsSinceEpoch: 0)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), since: start)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 9))
+        let contact = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.18", expires: 1_800_000_000)
+        let (insert, delete) = (try producer.insert(contact), try producer.delete(contact.key))
+        for packet in hasInsert ? [insert, delete] : [delete] {
+            let bytes = packet.span.bytes
+            history.receive(
+                bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1), at: start)
+        }
+        let entry = try #require(history.story(of: .user("bob")) { _ in }.entries.last)
+        #expect(Set(entry.effects.map(\.change.action)) == (hasInsert ? [.deleted] : []))
+    }
+
     /// The records have 28 MB. They would fit into 32, but not together with the packets up to the next state.
     @Test(arguments: [4 << 20, 32 << 20])
     func `records that outgrow the memory leave no earlier state, and the packets keep to it`(memory: Int) throws {
