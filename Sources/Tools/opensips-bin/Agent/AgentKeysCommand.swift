@@ -67,7 +67,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
                 throw error
             }
         } else {
-            Terminal.complain("no agent runs here under systemd; send SIGHUP to any other one")
+            Terminal.complain("no agent runs here under systemd; if you have started one by hand, send it SIGHUP")
         }
         Terminal.write(
             "This host has the keys \(lines.compactMap(Self.fingerprint).listed), and encrypts with the first.\n\(next)"

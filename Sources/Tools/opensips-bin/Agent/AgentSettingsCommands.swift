@@ -74,8 +74,8 @@ struct AgentReloadCommand: AsyncParsableCommand {
         guard isPossible else {
             throw CommandFailure(
                 geteuid() == 0 || !WholeFile(Installation.agentRuntimeFolder).exists
-                    ? "no agent of this version runs under systemd; send SIGHUP to any other one" : "run this with sudo"
-            )
+                    ? "no agent of this version runs under systemd; if you have started one by hand, send it SIGHUP"
+                    : "run this with sudo")
         }
         return try await ControlSocket.reload(in: Installation.agentRuntimeFolder, credentials: credentials)
     }
