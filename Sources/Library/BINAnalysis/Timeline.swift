@@ -52,11 +52,6 @@ public struct Timeline: CollectingSink {
         public var change: ReplicaChange
         /// The URI of the changed contact, the Call-ID of the changed dialog, or the changed address of record.
         public var name: String?
-
-        fileprivate var missesRecord: Bool {
-            guard case .ignored(let reason) = change.action else { return false }
-            return [.unknownAddressOfRecord, .unknownContact, .unknownDialog].contains(reason)
-        }
     }
 
     /// The contacts and dialogs of the user or call on one node.
@@ -96,11 +91,17 @@ public struct Timeline: CollectingSink {
     private var interpreter: Interpreter
     private var description = PacketDescription()
     private var changes = ReplicaChanges()
-    /// Whether a node has sent a change of a record from before the first packet. The others may have such records, too.
-    private var hasOlderRecords = false
+    private var unseen: UnseenRecords
+    private let isFromMember: Bool
     private let report: (Entry) -> Void
 
-    init(of subject: Subject, in capture: CaptureNodes, _ report: @escaping (Entry) -> Void) {
+    /// - Parameter isFromMember: whether the packets are those of a ``MemberHistory``. It has one copy of each change, and
+    ///   logs it with its own address, whichever node is the receiver.
+    init(
+        of subject: Subject, in capture: CaptureNodes, isFromMember: Bool = false, _ report: @escaping (Entry) -> Void
+    ) {
+        self.isFromMember = isFromMember
+        unseen = UnseenRecords(exist: isFromMember)
         self.capture = capture
         self.report = report
         switch subject {
@@ -142,7 +143,8 @@ public struct Timeline: CollectingSink {
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         // Most packets lack the user, and end here without being decoded.
         guard searchedName?.isFound(in: bytes) ?? true else { return }
-        let route = routes.route(bytes, header, origin)
+        var route = routes.route(bytes, header, origin)
+        if isFromMember { route?.isDelivered = true }
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         let groups = mentions(bytes)
         guard !groups.isEmpty, let route else { return }
@@ -161,8 +163,7 @@ public struct Timeline: CollectingSink {
                 apply(bytes, header, route, at: index, origin.time, groups, &effects)
             }
         }
-        if effects.joined().contains(where: { $0.node == route.sender && $0.missesRecord }) { hasOlderRecords = true }
-        if hasOlderRecords { effects = effects.map { $0.filter { !$0.missesRecord } } }
+        unseen.correct(&effects, from: route.sender, isUpdate: description.candidate?.kind == .contactUpdate)
         func name(_ endpoint: IPEndpoint) -> String {
             capture.node(at: endpoint.address)?.name ?? endpoint.description
         }

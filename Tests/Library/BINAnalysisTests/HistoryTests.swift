@@ -190,6 +190,29 @@ import Testing
         #expect(Set(entry.effects.map(\.change.action)) == (hasInsert ? [.deleted] : []))
     }
 
+    @Test(arguments: [false, true])
+    func `a story shows a change on both servers, whichever sends it`(hasInsert: Bool) throws {
+        let start = CaptureTime(nanosecondsSinceEpoch: 0)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), since: start)
+        let senders: [(user: String, node: Int32)] = [("ann", 1), ("bob", 2), ("cy", 1)]
+        for (user, node) in senders {
+            var producer = try ReplicationProducer(
+                for: Release(4, 0, 1), routing: Routing(cluster: 1, source: node, destination: 3 - node))
+            var contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.18", expires: 1_800_000_000)
+            let insert = try producer.insert(contact)
+            contact.cseq += 1
+            for packet in (hasInsert ? [insert] : []) + [try producer.update(contact)] {
+                let (bytes, source) = (packet.span.bytes, IPAddress(127, 0, 0, UInt8(node)))
+                history.receive(bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: source, at: start)
+            }
+        }
+        for (user, node) in senders {
+            let effects = try #require(history.story(of: .user(user)) { _ in }.entries.last).effects
+            #expect(effects.map(\.node.id) == [node, 3 - node])
+            #expect(effects.map(\.change.action) == [.updated, .updated])
+        }
+    }
+
     /// The records have 28 MB. They would fit into 32, but not together with the packets up to the next state.
     @Test(arguments: [4 << 20, 32 << 20])
     func `records that outgrow the memory leave no earlier state, and the packets keep to it`(memory: Int) throws {

@@ -9,19 +9,19 @@ public struct ClusterStory: Sendable {
     public private(set) var entries: [Timeline.Entry] = []
     /// Whether there were more events than ``limit``. The oldest ones are then missing.
     public private(set) var isCut = false
-    private let hidesOwnSyncs: Bool
+    private let isFromMember: Bool
 
     /// The maximum number of events.
     public static let limit = 1000
 
     /// - Parameters:
-    ///   - hidesOwnSyncs: whether all syncs were requested by the member that received the packets.
+    ///   - isFromMember: whether the packets are those of a ``MemberHistory``, whose syncs are left out.
     ///   - replay: passes all packets to a sink, oldest first. It may be called twice.
     init<Failure>(
-        of subject: Timeline.Subject, in nodes: CaptureNodes, until end: CaptureTime, hidesOwnSyncs: Bool = false,
+        of subject: Timeline.Subject, in nodes: CaptureNodes, until end: CaptureTime, isFromMember: Bool = false,
         replay: (inout Sink) throws(Failure) -> Void
     ) throws(Failure) {
-        self.hidesOwnSyncs = hidesOwnSyncs
+        self.isFromMember = isFromMember
         switch subject {
         case .user(let name):
             // Some clusters store names without domain. The timeline compares the complete names.
@@ -39,8 +39,8 @@ public struct ClusterStory: Sendable {
         _ replay: (inout Sink) throws(Failure) -> Void
     ) throws(Failure) -> [String] {
         var found: [Timeline.Entry] = []
-        let timeline = Timeline(of: subject, in: nodes) { [hidesOwnSyncs] entry in
-            guard let entry = hidesOwnSyncs ? entry.withoutObserver : entry else { return }
+        let timeline = Timeline(of: subject, in: nodes, isFromMember: isFromMember) { [isFromMember] entry in
+            guard let entry = isFromMember ? entry.withoutObserver : entry else { return }
             if found.count > 2 * ClusterStory.limit { found.removeFirst(ClusterStory.limit) }
             found.append(entry)
         }

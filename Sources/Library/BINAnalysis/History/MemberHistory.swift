@@ -206,7 +206,7 @@ public struct MemberHistory: Sendable {
         of subject: Timeline.Subject, _ forEachForgotten: (_ body: ([UInt8]) -> Void) throws(Failure) -> Void
     ) throws(Failure) -> ClusterStory {
         let end = log.end ?? begin
-        return try ClusterStory(of: subject, in: current.nodes, until: end, hidesOwnSyncs: true) {
+        return try ClusterStory(of: subject, in: current.nodes, until: end, isFromMember: true) {
             (sink) throws(Failure) in
             try forEachForgotten { ForgottenPackets.replay($0, at: address, to: end, into: &sink) }
             log.replay(from: log.removed, to: end, into: &sink)
