@@ -114,6 +114,23 @@
             #expect(try await agent.interrupt() == 0)
         }
 
+        @Test func `a key is not used too early, even if the command cannot reload the agent`() async throws {
+            defer { server.stop() }
+            let agent = try await start()
+            func keys(_ words: String...) async throws -> Tool.Result {
+                try await Tool.run(["agent", "keys", "--config", config] + words, environment: ["HOME": server.folder])
+            }
+            try #require(await happens { (try? await keys("--json"))?.output.contains(#""keys":[""#) == true })
+            let added = try await keys("--add")
+            let (new, file) = (String(added.output.dropLast().suffix(8)), read("gossip.keys"))
+            let early = try await keys("--use", new)
+            #expect(early.status == 1 && early.errors.contains("node 1 lacks the first key"), "\(early)")
+            #expect(read("gossip.keys") == file)
+            #expect(try await run("agent", "reload").status == 0)
+            #expect(try await keys("--use", new).status == 0 && read("gossip.keys") != file)
+            #expect(try await agent.interrupt() == 0)
+        }
+
         @Test func `a crash of the agent is notified with the default settings`() async throws {
             defer { server.stop() }
             let first = try await start()

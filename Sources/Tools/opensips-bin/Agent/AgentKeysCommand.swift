@@ -1,3 +1,4 @@
+import AgentOperations
 import ArgumentParser
 import BINAgent
 import BINFormats
@@ -19,7 +20,8 @@ struct AgentKeysCommand: AsyncParsableCommand {
             sudo opensips-bin agent keys --remove 9a8b7c6d
 
             An agent encrypts with its first key, and decrypts with any. Finish each step on all hosts before the next one. Each \
-            step changes the key file of this host, and reloads its agent. A step that comes too early is refused.
+            step changes the key file of this host, and reloads its agent. An agent outside of systemd needs SIGHUP after each step. \
+            A step that comes too early is refused.
 
             With --json each line of the list is an agent, with node, alive and keys.
 
@@ -59,7 +61,11 @@ struct AgentKeysCommand: AsyncParsableCommand {
         var lines = Self.lines(in: former)
         let next = try change(&lines)
         let bytes = Array(lines.map { $0 + "\n" }.joined().utf8)
-        _ = try KeyFile(path: file.path, contents: bytes).keys()
+        let keys = try KeyFile(path: file.path, contents: bytes).keys()
+        // Without a reload, nothing would refuse the file, and the next start would use it.
+        if !add, !AgentReloadCommand.isPossible, let reason = await conflict(of: KeyRing(keys.fingerprints)) {
+            throw CommandFailure("the new keys are refused, because \(reason); nothing is changed")
+        }
         do { try file.replace(with: bytes) } catch { throw CommandFailure("cannot write \(file.path): \(error)") }
         if AgentReloadCommand.isPossible {
             do { _ = try await AgentReloadCommand.reload() } catch {
@@ -72,6 +78,16 @@ struct AgentKeysCommand: AsyncParsableCommand {
         Terminal.write(
             "This host has the keys \(lines.compactMap(Self.fingerprint).listed), and encrypts with the first.\n\(next)"
         )
+    }
+
+    /// Returns why these keys do not fit those of the running agents; nil if they do, or no agent answers.
+    private func conflict(of ring: KeyRing) async -> String? {
+        var rings: [Int32: KeyRing] = [:]
+        for node in (try? await agent.client().object(.listKeys))?["nodes"]?.array ?? [] {
+            guard node["alive"] == .bool(true), let id = node["node"]?.int32 else { continue }
+            rings[id] = KeyRing((node["keys"]?.array ?? []).compactMap(\.string))
+        }
+        return ring.conflict(with: rings)
     }
 
     private func list() async throws {
