@@ -98,7 +98,8 @@ extension DiagnosticRule {
                 + "If the link has been stuck since the start, the node also lacks the earlier phones and calls.",
             evidence: evidence,
             remedy:
-                "Let \(cluster.name(pair.from)) leave the cluster and return. Once its links are up, sync the phones on each node. Run there:",
+                "Let \(cluster.name(pair.from)) leave the cluster and return. Once its links are up, sync the phones on each node. "
+                + "Run on \(cluster.name(pair.from)):",
             calls: [.setStatus(cluster: number, isEnabled: false), .setStatus(cluster: number, isEnabled: true)])
     }
 
