@@ -245,7 +245,9 @@ package struct Healer: Sendable {
         if hasGained || hasLost {
             agenda.snapshots.requestSettled([.dialog, .gateway], for: .takeover, after: evidence.now)
         }
-        if hasLost { watches.gateways.noteLostTag(at: uptime) }
+        guard hasLost else { return }
+        agenda.snapshots.request([.dialog], for: .lostTag, at: evidence.now)
+        watches.gateways.noteLostTag(at: uptime)
     }
 
     /// Takes the state of the server's own sync of a kind (HE-23, HE-24).

@@ -33,6 +33,21 @@ import Testing
         #expect(pair.restraints[0] == (ignored == nil ? [.serving] : []))
     }
 
+    @Test(arguments: [0, 10, 12, 14, 16])
+    func `an ended call leaves a server soon after its tag, also after many syncs`(secondsOfSyncs: Int) {
+        var pair = pair([["vip"], ["other"]])
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.partition { $0.change(at: 1) { $0.end($0.dialogs[0]) } }
+        for _ in 0..<secondsOfSyncs {
+            pair.agents[0]?.noteDifference()
+            pair.run(1)
+        }
+        #expect(pair.calls == [["call"], []])
+        (pair.servers[0].tags, pair.servers[1].tags) = ([], ["other", "vip"])
+        pair.run(3)
+        #expect(pair.calls == [[], []])
+    }
+
     @Test(arguments: [true, false])
     func `a server with the floating address loses nothing to a tag on a host without it`(addressMoves: Bool) {
         var pair = pair()

@@ -20,6 +20,8 @@ package enum SyncReason: Int, CaseIterable, Comparable, Sendable {
     case program
     /// A log has missed changes, as when an agent or a server starts.
     case logGap
+    /// The server has lost a sharing tag, so the ended calls that it kept as their owner can go.
+    case lostTag
     /// Changes have arrived long after they were made, as at the end of a partition.
     case lateChanges
     /// A write of some agent waits for the present state of this server.

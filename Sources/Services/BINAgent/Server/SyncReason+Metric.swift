@@ -15,7 +15,7 @@ extension SyncReason {
         case .repair: "repair"
         case .difference: "difference"
         case .serverSync: "server_sync"
-        case .takeover: "takeover"
+        case .takeover, .lostTag: "takeover"
         case .staleReplica: "stale_replica"
         case .program: "program"
         case .logGap: "log_gap"
