@@ -31,6 +31,22 @@ import Testing
         #expect(pair.phones[0] == ["alice c 2"])
     }
 
+    @Test(arguments: [0.8, 1.2])
+    func `a phone that leaves its server during the repeats does not return there`(lag: Double) throws {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(2)
+        #expect(pair.phones == [["alice c 1"], ["alice c 1"]])
+        let stored = try #require(pair.servers[0].contacts.first)
+        let unread = pair.servers[0].remove(stored)
+        pair.drains += 1
+        pair.run(lag)
+        #expect(pair.phones[0] == [])
+        for packet in unread { pair.agents[0]?.log(packet, at: pair.now) }
+        pair.run(8)
+        #expect(pair.phones == [[], []])
+    }
+
     @Test func `changes are carried after late packets, although the link looks right`() {
         var pair = Pair()
         (pair.drains, pair.givesSyncs) = (1, false)

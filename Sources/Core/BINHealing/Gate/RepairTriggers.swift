@@ -172,7 +172,8 @@ struct RepairTriggers: Sendable {
                 .map { ($0, $1.version.kind) }
             if group.count > 1 || group.contains(where: \.outline.isContested) {
                 contested += due
-            } else if !onlyContested {
+            } else if !onlyContested, group.first?.outline.origin != evidence.node {
+                // No late packet concerns what only the own server has changed, and a write could undo its next change.
                 plain += due
             }
         }
