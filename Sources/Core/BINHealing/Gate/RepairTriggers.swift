@@ -159,7 +159,10 @@ struct RepairTriggers: Sendable {
         }
     }
 
-    /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
+    /// Queues the groups that have changed since the links were last in order, because late packets can have hit them.
+    ///
+    /// Skips a group with one record if only the own server has changed that record. Late packets come from peers,
+    /// and a write could undo the server's next change, such as the removal of a contact.
     private func queueRepeats(onlyContested: Bool, _ ledger: Ledger, _ evidence: Evidence, _ queue: inout RepairQueue) {
         let since = evidence.disturbance?.lowerBound ?? evidence.now
         let changed = ledger.records { !$0.isFound && $0.latestTime >= since && !$0.version.kind.changesSilently }
@@ -173,7 +176,6 @@ struct RepairTriggers: Sendable {
             if group.count > 1 || group.contains(where: \.outline.isContested) {
                 contested += due
             } else if !onlyContested, group.first?.outline.origin != evidence.node {
-                // No late packet concerns what only the own server has changed, and a write could undo its next change.
                 plain += due
             }
         }
