@@ -3,6 +3,7 @@ import BINHTTPClient
 import BINMember
 import BINWire
 import Foundation
+import ManagementProtocol
 import NIOHTTP1
 import Scheduling
 import SimulatedHosts
@@ -37,6 +38,21 @@ import Testing
                 #expect(try await site.ask(1, method, "/v1/planned/drain/2") == .ok)
                 let complaints = try #require(await site.agents[1]?.complaints())
                 #expect(complaints.contains { $0.contains("drained") } == isDrained, "\(complaints)")
+            }
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func `a story does not show the loopback node as a server`(allowsCapture: Bool) async throws {
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, allowsCapture: allowsCapture)) { site in
+            try await Player.play(["agents", "register ann at 1", "wait 3", "unregister ann at 2", "wait 3"], at: site)
+            for id: Int32 in [1, 2] {
+                let events = try await site.agents[id]?.get("/v1/story?aor=ann")?.first?["events"]?.array ?? []
+                let changes = events.flatMap { $0["changes"]?.array ?? [] }
+                #expect(Set(changes.map { $0.text(of: "node") }).isSubset(of: ["1", "2"]))
+                #expect(changes.first?.text(of: "node") == "1" && changes.first?.text(of: "action") == "inserted")
+                let destinations = Set(events.map { $0.text(of: "destination") })
+                #expect(allowsCapture ? destinations.isSubset(of: ["1", "2", "agent"]) : destinations == ["agent"])
             }
         }
     }

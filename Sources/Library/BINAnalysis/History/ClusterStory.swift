@@ -33,6 +33,25 @@ public struct ClusterStory: Sendable {
         }
     }
 
+    /// Calls the loopback nodes of an agent "agent", and leaves out the effects on them. They would look like further servers.
+    package mutating func nameAgent(at loopbackNodes: Set<Int32>) {
+        entries = entries.compactMap { entry in
+            var entry = entry
+            entry.effects.removeAll { loopbackNodes.contains($0.node.id) }
+            switch entry.event {
+            case .packet(var mention):
+                if loopbackNodes.contains(mention.route.sender.id) { mention.connection.source = "agent" }
+                if let receiver = mention.route.receiver, loopbackNodes.contains(receiver.id) {
+                    mention.connection.destination = "agent"
+                }
+                entry.event = .packet(mention)
+                return entry
+            case .expiry: return entry.effects.isEmpty ? nil : entry
+            case .restart(let node): return loopbackNodes.contains(node.id) ? nil : entry
+            }
+        }
+    }
+
     /// Reads the packets that contain one of the `words`. Returns the addresses of record in them.
     private mutating func read<Failure>(
         _ subject: Timeline.Subject, _ words: [String], _ nodes: CaptureNodes, _ end: CaptureTime,

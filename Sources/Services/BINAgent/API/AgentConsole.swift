@@ -7,6 +7,7 @@ import BINMember
 import BINQuestions
 import BINServices
 import BINSources
+import ManagementProtocol
 import NIOHTTP1
 import Scheduling
 
@@ -91,8 +92,10 @@ struct AgentConsole: ConsoleModel {
     }
 
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
-        guard let live else { throw ConsoleProblem(.serviceUnavailable, agent.absence) }
-        return try await live.story(of: subject)
+        guard let own = agent.localServer else { throw ConsoleProblem(.serviceUnavailable, agent.absence) }
+        var story = try await own.console.story(of: subject)
+        story.nameAgent(at: Set(own.logs.members.rows.values.map(\.node)))
+        return story
     }
 
     func repairs(of subject: Timeline.Subject) async throws -> [JSONValue]? {

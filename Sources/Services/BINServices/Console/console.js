@@ -753,7 +753,7 @@ function showStory({ events: packets, repairs = [], cut }) {
     .filter(Boolean).sort(compare);
   const heading = name => {
     const node = cluster.nodes.find(node => node.name === name);
-    return node?.host ? nodeTitle(node.id) : "node " + name;
+    return node?.host ? nodeTitle(node.id) : name === "agent" ? "this agent" : "node " + name;
   };
   story.style.setProperty("--lanes", Math.max(1, names.length));
   story.replaceChildren(
