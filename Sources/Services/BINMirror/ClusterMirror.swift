@@ -138,11 +138,14 @@ public final class ClusterMirror: Sendable {
     private func copyUntilEnd() async {
         let changes = Alarm()
         for reader in readers { follower.wake(changes, for: reader.number) }
-        while (try? await changes.wait(until: .now + Self.maintenancePause)) != nil, !follower.isEnded {
+        while case let due = TimePoint.now + Self.maintenancePause, (try? await changes.wait(until: due)) != nil,
+            !follower.isEnded
+        {
+            let hasChanges = TimePoint.now < due
             await copy()
             subscribers.ring()
             // A steady stream of changes is written in batches.
-            try? await Task.wait(for: .milliseconds(20))
+            if hasChanges { try? await Task.wait(for: .milliseconds(20)) }
         }
         await copy()
     }

@@ -2,7 +2,9 @@ import BINAnalysis
 import BINCapture
 import BINProvisioning
 import BINServices
+import BINTransport
 import BINWire
+import Scheduling
 import ServiceLifecycle
 
 /// The parts of an agent that serve its operator. They work also without a server.
@@ -27,11 +29,11 @@ struct Operations: Sendable {
     }
 
     func services(of agent: Agent, _ output: any EventOutput) -> [any Service] {
-        [
-            files.duty(in: failing),
-            Job { await chronicle.keepSaved() }, Job { try await planner.keepSaved() },
-            Job { try await notifier.deliver(output) }, Job { try await chronicle.record(agent) },
-        ]
+        // The chronicle runs each second. On the concurrency pool, each of its timers would wake four threads.
+        let thread = EventThread.start()
+        return [files.duty(in: failing)] + thread.hosting([Job { await chronicle.keepSaved() }])
+            + [Job { try await planner.keepSaved() }, Job { try await notifier.deliver(output) }]
+            + thread.hosting([Job { try await chronicle.record(agent) }])
     }
 
     /// Returns one sentence for each problem with the files.
