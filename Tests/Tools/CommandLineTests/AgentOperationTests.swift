@@ -131,6 +131,17 @@
             #expect(try await agent.interrupt() == 0)
         }
 
+        @Test func `unlinking fails if it cannot give the order to a running agent`() async throws {
+            defer { server.stop() }
+            let agent = try await start()
+            let elsewhere = environment.merging(["RUNTIME_DIRECTORY": server.folder + "/missing"]) { $1 }
+            let failed = try await Tool.run(["agent", "unlink"], environment: elsewhere)
+            let cause = geteuid() == 0 ? "the agent has no control socket" : "sudo"
+            #expect(failed.status == 1 && failed.errors.contains(cause), "\(failed)")
+            #expect(try await run("agent", "unlink").status == 0)
+            #expect(try await agent.interrupt() == 0)
+        }
+
         @Test func `a crash of the agent is notified with the default settings`() async throws {
             defer { server.stop() }
             let first = try await start()

@@ -15,13 +15,18 @@ struct AgentUnlinkCommand: AsyncParsableCommand {
             The package runs this before each stop of opensips.service. OpenSIPS 4.0 can hang when it stops with two links. \
             Beside such a server, the loopback node ends its link, and stays down until the server or the agent restarts.
 
-            Exit status: 0 the server may stop, 1 the agent or the server does not answer, 2 wrong usage.
+            Exit status: 0 the server may stop, 1 the link may remain, 2 wrong usage.
             """)
 
     func run() async throws {
         guard AgentReloadCommand.isPossible else {
             guard geteuid() == 0 else { throw CommandFailure("run this with sudo") }
-            return Terminal.write("No agent runs under systemd.\n")
+            guard (try? await AgentArguments.usual(file: nil).client(isQuiet: true).list("nodes")) == nil else {
+                throw CommandFailure(
+                    "the link stays, because the agent has no control socket; create \(Installation.agentRuntimeFolder), "
+                        + "and restart the agent with that folder in RUNTIME_DIRECTORY")
+            }
+            return Terminal.write("No agent answers.\n")
         }
         Terminal.write(try await ControlSocket.unlink(in: Installation.agentRuntimeFolder).printable + "\n")
     }
