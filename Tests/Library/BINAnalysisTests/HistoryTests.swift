@@ -213,6 +213,33 @@ import Testing
         }
     }
 
+    /// Node 1 has sent an insert to node 2, and a capture has seen it.
+    @Test(arguments: [
+        (hasPhone: Bool?.some(true), repairedAt: Int64?.none, nodes: [Int32]([1, 2])), (false, nil, [1]),
+        (nil, nil, [1]), (true, 9, [1]), (true, 1, [1, 2]),
+    ])
+    func `a story shows the effect on a receiver only if its records confirm it`(
+        hasPhone: Bool?, repairedAt: Int64?, nodes: [Int32]
+    ) throws {
+        let time = CaptureTime(nanosecondsSinceEpoch: 5)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), since: time)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 2))
+        let contact = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.18", expires: 1_800_000_000)
+        let packet = try producer.insert(contact)
+        let bytes = packet.span.bytes
+        history.receive(
+            bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1), at: time)
+        var story = history.story(of: .user("bob")) { _ in }
+        var onSender = story
+        let names: Set<String>? = hasPhone.map { $0 ? ["bob", contact.uri] : [] }
+        let repair = repairedAt.map { CaptureTime(nanosecondsSinceEpoch: $0) }
+        story.keepEffects(confirmedBy: ServerHoldings(of: 2, names: names, repairedAt: repair))
+        #expect(Set(story.entries.flatMap(\.effects).map(\.node.id)) == Set(nodes))
+        onSender.keepEffects(confirmedBy: ServerHoldings(of: 1, names: names, repairedAt: repair))
+        #expect(Set(onSender.entries.flatMap(\.effects).map(\.node.id)) == [1])
+    }
+
     /// The records have 28 MB. They would fit into 32, but not together with the packets up to the next state.
     @Test(arguments: [4 << 20, 32 << 20])
     func `records that outgrow the memory leave no earlier state, and the packets keep to it`(memory: Int) throws {

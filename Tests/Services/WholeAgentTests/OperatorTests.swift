@@ -1,10 +1,14 @@
 import BINFormats
 import BINHTTPClient
 import BINMember
+import BINMessages
+import BINReplica
+import BINSimulation
 import BINWire
 import Foundation
 import ManagementProtocol
 import NIOHTTP1
+import OpenSIPSBIN
 import Scheduling
 import SimulatedHosts
 import Testing
@@ -54,6 +58,29 @@ import Testing
                 let destinations = Set(events.map { $0.text(of: "destination") })
                 #expect(allowsCapture ? destinations.isSubset(of: ["1", "2", "agent"]) : destinations == ["agent"])
             }
+        }
+    }
+
+    @Test func `a story shows the effect on a receiver that has the phone or call`() async throws {
+        try await AgentCluster.run(pair) { site in
+            try await Player.play(["agents", "register ann at 1", "call talk at 1", "wait 3"], at: site)
+            for query in ["aor=ann", "callid=ann", "callid=talk"] {
+                let events = try await site.agents[2]?.get("/v1/story?\(query)")?.first?["events"]?.array ?? []
+                let changes = events.flatMap { $0["changes"]?.array ?? [] }
+                #expect(Set(changes.map { $0.text(of: "node") }) == ["1", "2"], "\(query)")
+            }
+        }
+    }
+
+    @Test func `a story ends with the expiry of its phone, even if no packet follows`() async throws {
+        try await AgentCluster.run(pair) { site in
+            try await Player.play(["agents"], at: site)
+            let server = try #require(await site.servers[1]?.model)
+            let contact = Contact(aor: "ann", uri: "sip:ann@198.51.100.1", expiresIn: .seconds(10))
+            await server.perform { $0.register(contact) }
+            try await Player.play(["wait 15"], at: site)
+            let events = try await site.agents[2]?.get("/v1/story?aor=ann")?.first?["events"]?.array ?? []
+            #expect(events.last?["changes"]?.array?.last?.text(of: "action") == "expired", "\(events.map(\.text))")
         }
     }
 

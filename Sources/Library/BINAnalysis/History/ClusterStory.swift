@@ -52,6 +52,12 @@ public struct ClusterStory: Sendable {
         }
     }
 
+    /// Leaves out the effects on receivers that are not confirmed.
+    package mutating func keepEffects(confirmedBy holdings: ServerHoldings) {
+        var holdings = holdings
+        for index in entries.indices.reversed() { holdings.removeUnconfirmedEffects(of: &entries[index]) }
+    }
+
     /// Reads the packets that contain one of the `words`. Returns the addresses of record in them.
     private mutating func read<Failure>(
         _ subject: Timeline.Subject, _ words: [String], _ nodes: CaptureNodes, _ end: CaptureTime,

@@ -205,7 +205,8 @@ public struct MemberHistory: Sendable {
     public func story<Failure>(
         of subject: Timeline.Subject, _ forEachForgotten: (_ body: ([UInt8]) -> Void) throws(Failure) -> Void
     ) throws(Failure) -> ClusterStory {
-        let end = log.end ?? begin
+        // Records also expire while no packet arrives.
+        let end = max(log.end ?? begin, picture(at: nil).time)
         return try ClusterStory(of: subject, in: current.nodes, until: end, isFromMember: true) {
             (sink) throws(Failure) in
             try forEachForgotten { ForgottenPackets.replay($0, at: address, to: end, into: &sink) }

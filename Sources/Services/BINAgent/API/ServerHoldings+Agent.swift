@@ -1,0 +1,34 @@
+import AgentProtocol
+import BINAnalysis
+import BINCapture
+import BINFormats
+import BINMessages
+import BINQuestions
+import BINReplica
+
+extension ServerHoldings {
+    /// Reads what the agent's own server has of a user or call.
+    /// - Parameter latestRepair: the latest one of these records, as `/v1/repairs` has it.
+    init(of subject: Timeline.Subject, on own: LocalServer, latestRepair: JSONValue?) async throws {
+        let limit = RecordSearch.limits.upperBound
+        let searches =
+            switch subject {
+            case .user(let name): [RecordSearch(.contact, text: name, isUser: true, limit: limit)]
+            case .call(let id): LiveCopies.kinds.map { RecordSearch($0, text: id, limit: limit) }
+            }
+        var names: Set<String>? = []
+        for search in searches {
+            let found = try await own.search(search)
+            guard found.isComplete, let records = ClusterData.Node(own.node, found) else {
+                names = nil
+                break
+            }
+            let data = ClusterData([records], at: .now)
+            let contacts = data.contacts(containing: "", after: nil, limit: .max).elements.map(\.contact)
+            let calls = data.dialogs(containing: "", after: nil, limit: .max).elements.map(\.dialog.callID)
+            names?.formUnion(contacts.flatMap { [$0.aor.name, $0.uri] } + calls)
+        }
+        let repairedAt = latestRepair?["time"].flatMap { CaptureTime(seconds: $0.text) }
+        self.init(of: own.node, names: names, repairedAt: repairedAt)
+    }
+}
