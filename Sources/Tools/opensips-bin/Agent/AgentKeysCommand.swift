@@ -20,7 +20,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
             sudo opensips-bin agent keys --remove 9a8b7c6d
 
             An agent encrypts with its first key, and decrypts with any. Finish each step on all hosts before the next one. Each \
-            step changes the key file of this host, and reloads its agent. An agent outside of systemd needs SIGHUP after each step. \
+            step changes the key file of this host, and reloads its agent. An agent without RUNTIME_DIRECTORY needs SIGHUP after each step. \
             A step that comes too early is refused.
 
             With --json each line of the list is an agent, with node, alive and keys.
@@ -73,7 +73,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
                 throw error
             }
         } else {
-            Terminal.complain("no agent runs here under systemd; if you have started one by hand, send it SIGHUP")
+            Terminal.complain(AgentReloadCommand.unreachable)
         }
         Terminal.write(
             "This host has the keys \(lines.compactMap(Self.fingerprint).listed), and encrypts with the first.\n\(next)"

@@ -58,12 +58,14 @@ struct AgentReloadCommand: AsyncParsableCommand {
             of 'heal', 'notify', 'publish' of 'programs', the keys and the token. After any other change or a mistake, it fails, \
             names the cause, and changes nothing. It also refuses keys that would cut this agent off from another one.
 
-            An agent outside of systemd reloads on SIGHUP, and logs the result.
+            An agent without RUNTIME_DIRECTORY reloads on SIGHUP, and logs the result.
 
             Exit status: 0 applied, 1 nothing is changed, 2 wrong usage.
             """)
 
     func run() async throws { Terminal.write(try await Self.reload().printable + "\n") }
+
+    static let unreachable = "no agent has a control socket; if one runs without RUNTIME_DIRECTORY, send it SIGHUP"
 
     /// Whether an agent runs that this command can reach.
     static var isPossible: Bool { WholeFile(ControlSocket.path(in: Installation.agentRuntimeFolder)).exists }
@@ -74,7 +76,7 @@ struct AgentReloadCommand: AsyncParsableCommand {
         guard isPossible else {
             throw CommandFailure(
                 geteuid() == 0 || !WholeFile(Installation.agentRuntimeFolder).exists
-                    ? "no agent of this version runs under systemd; if you have started one by hand, send it SIGHUP"
+                    ? unreachable
                     : "run this with sudo")
         }
         return try await ControlSocket.reload(in: Installation.agentRuntimeFolder, credentials: credentials)

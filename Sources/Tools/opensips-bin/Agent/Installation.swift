@@ -9,7 +9,7 @@ enum Installation {
     static let configuration = "\(folder)/config.yaml"
     static let (keys, token) = ("gossip.keys", "token")
 
-    /// The folder that exists while the service runs; nil outside of systemd.
+    /// The folder that exists while the service runs; nil unless systemd or the operator names one.
     static var ownRuntimeFolder: String? { environmentVariable("RUNTIME_DIRECTORY") }
 
     /// The same for a command that looks for the agent.

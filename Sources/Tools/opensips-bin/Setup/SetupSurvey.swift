@@ -193,9 +193,13 @@ struct SetupSurvey {
 
     /// Returns what remains for the operator, one paragraph each.
     func nextSteps(after plan: SetupPlan) -> [String] {
-        var steps =
-            plan.startsService
-            ? [] : ["Start the agent:\n    sudo opensips-bin agent --config \(options.config) --state FOLDER"]
+        let folder = Installation.agentRuntimeFolder
+        let start = """
+            Start the agent:
+                sudo mkdir -p \(folder)
+                sudo env RUNTIME_DIRECTORY=\(folder) opensips-bin agent --config \(options.config) --state /var/lib/opensips-bin
+            """
+        var steps = plan.startsService ? [] : [start]
         if server != nil, options.keyFile == nil {
             steps.append(
                 "Copy \(plan.keyPath) to each other host\(setup.witness == nil ? "" : ", also to the witness"), and run there:\n"
