@@ -33,7 +33,7 @@ public struct ClusterStory: Sendable {
         }
     }
 
-    /// Calls the loopback nodes of an agent "agent", and leaves out the effects on them. They would look like further servers.
+    /// Renames the loopback nodes to `agent`, and removes the effects on them. Otherwise they would look like servers.
     package mutating func nameAgent(at loopbackNodes: Set<Int32>) {
         entries = entries.compactMap { entry in
             var entry = entry
@@ -52,7 +52,7 @@ public struct ClusterStory: Sendable {
         }
     }
 
-    /// Leaves out the effects on receivers that are not confirmed.
+    /// Removes unconfirmed effects on receivers. Effects on senders, expiries and ignored packets remain.
     package mutating func keepEffects(confirmedBy holdings: ServerHoldings) {
         var holdings = holdings
         for index in entries.indices.reversed() { holdings.removeUnconfirmedEffects(of: &entries[index]) }

@@ -8,7 +8,7 @@ package struct ServerHoldings: Sendable {
     private let node: Int32
     /// The AoRs, contact URIs and Call-IDs that the server has; nil if they are unknown.
     private var names: Set<String>?
-    /// The time of the latest repair of these records. The present says nothing about the time before it.
+    /// The time of the latest repair of these records. The present records cannot confirm an earlier effect.
     private let repairedAt: CaptureTime?
     /// The records whose later effect is confirmed.
     private var explained: Set<String> = []

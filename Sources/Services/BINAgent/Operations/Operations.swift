@@ -29,7 +29,7 @@ struct Operations: Sendable {
     }
 
     func services(of agent: Agent, _ output: any EventOutput) -> [any Service] {
-        // The chronicle runs each second. On the concurrency pool, each of its timers would wake four threads.
+        // The chronicle runs each second. On the concurrency pool, each of its timers would cause four wake-ups.
         let thread = EventThread.start()
         return [files.duty(in: failing)] + thread.hosting([Job { await chronicle.keepSaved() }])
             + [Job { try await planner.keepSaved() }, Job { try await notifier.deliver(output) }]
