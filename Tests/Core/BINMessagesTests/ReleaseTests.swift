@@ -10,6 +10,11 @@ import Testing
         #expect(Release(text)?.description == expected)
     }
 
+    @Test func `the text of a release is parsed as the same release`() {
+        let later = Release.known.map { Release($0.major, $0.minor, $0.patch + 20) }
+        for release in Release.known + later { #expect(Release(release.description) == release) }
+    }
+
     @Test(arguments: ["", "3", "3.", "3.4.", "3.4.x", "1.11", "9.9", "3.4.18.1", "-3.4", "3.4.300", "٣.٤"])
     func `an invalid or unsupported release is refused`(text: String) {
         #expect(Release(text) == nil)

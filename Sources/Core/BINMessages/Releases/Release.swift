@@ -96,6 +96,6 @@ extension Release {
 }
 
 extension Release: CustomStringConvertible {
-    /// The release as text, such as `3.4.18`; `4.1` for the development branch, which has no point releases.
-    public var description: String { major == 4 && minor == 1 ? "4.1" : "\(major).\(minor).\(patch)" }
+    /// The release as text, such as `3.4.18`; `4.1` for the development branch, which is 4.1.0.
+    public var description: String { self == Release(4, 1, 0) ? "4.1" : "\(major).\(minor).\(patch)" }
 }
