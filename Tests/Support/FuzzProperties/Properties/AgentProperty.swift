@@ -65,5 +65,19 @@ extension FuzzProperty {
         #""type":"search","kind":"dialog","text":"a","user":true,"after":"10","limit":5"#,
         #""type":"report","host":"h","release":"3.6.8","contacts":1,"findings":[{"rule":"r"}],"cluster":{"tags":{"v":true},"#
             + #""peers":[{"node":1,"url":"bin:h:1","link":"Up","enabled":true}],"links":[{"node":2,"neighbours":[1]}]}"#,
+        #""type":"report","serial":1,"readingAge":5,"reached":[1],"addresses":{"192.0.2.1":"hidden"},"#
+            + #""leftovers":{"dialog":{"hashes":["1f"],"until":9}},"otherClusters":{"2":{"capabilities":{"c":true},"#
+            + #""disabled":["d"],"links":[{"node":1,"neighbours":[2]}],"meshes":[{"node":2,"except":[3]}]}}"#,
+        #""type":"report","examination":{"number":1,"memory":[9,4],"age":3,"syncs":{"c":"r"},"absent":["m"],"held":[1,2],"#
+            + #""trunks":{"v/1":"t"},"sockets":["s"],"load":[1,2,["s"]],"waiting":{"s":1},"working":["s"],"pings":true,"#
+            + #""localBinds":[4]}"#,
+        #""type":"report","examination":{"lists":{"l":{"rows":{"a":"b"},"folded":false,"local":true,"obstacle":"o","#
+            + #""verdict":{"peers":{"1":{"equal":true},"2":{"obstacle":"o"},"3":{"rows":[["n","a","b"]],"count":2}}}}}}"#,
+        #""type":"report","examination":{"settings":{"file":"f","release":"4.0.1","gaps":["g"],"hidden":["usrloc"],"#
+            + #""values":{"core.loadmodule":["a","b"],"clusterer.my_node_id":["1"]},"unknown":["core.socket"]}}"#,
+        #""type":"ledger","release":"4.0.1","run":5,"next":8,"now":9,"gaps":0,"path":"none","breaks":1,"announcements":[],"#
+            + #""counts":[0],"tags":["a"],"taken":[["a",4]],"true":[1],"false":[2],"listenedFor":3,"drains":1,"testimony":"#
+            + #"{"gap":2,"blind":1,"age":3,"tenures":[],"checks":[],"outage":[1,2],"corrected":1,"unlogged":[0]}"#,
+        #""type":"ask-ledger","reader":1,"now":3,"run":5,"next":7,"heard":[2],"cluster":1,"known":4,"wait":9"#,
     ].map { Array("AGNT{\"version\":1,\"number\":7,\"node\":2,\($0)}\n".utf8) }
 }
