@@ -142,6 +142,21 @@
             #expect(try await agent.interrupt() == 0)
         }
 
+        @Test func `unlinking does not take a refused token for a stopped agent`() async throws {
+            defer { server.stop() }
+            try write("agent:\n  http: \(port)\n  row: none\n")
+            let token = server.folder + "/other-token"
+            try String(repeating: "t", count: 32).write(toFile: token, atomically: true, encoding: .utf8)
+            let agent = try RunningTool(["agent", "--token-file", token], environment: environment)
+            try #require(await happens { (try? await run("status"))?.errors.contains("needs its token") == true })
+            let elsewhere = environment.merging(["RUNTIME_DIRECTORY": server.folder + "/missing"]) { $1 }
+            let failed = try await Tool.run(["agent", "unlink"], environment: elsewhere)
+            #expect(failed.status == 1, "\(failed)")
+            #expect(try await agent.interrupt() == 0)
+            let stopped = try await Tool.run(["agent", "unlink"], environment: elsewhere)
+            #expect(stopped.status == (geteuid() == 0 ? 0 : 1), "\(stopped)")
+        }
+
         @Test func `a crash of the agent is notified with the default settings`() async throws {
             defer { server.stop() }
             let first = try await start()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINAgent
 import BINFormats
+import BINHTTPClient
 import BINServices
 import BINWire
 import LibC
@@ -21,13 +22,20 @@ struct AgentUnlinkCommand: AsyncParsableCommand {
     func run() async throws {
         guard AgentReloadCommand.isPossible else {
             guard geteuid() == 0 else { throw CommandFailure("run this with sudo") }
-            guard (try? await AgentArguments.usual(file: nil).client(isQuiet: true).list("nodes")) == nil else {
-                throw CommandFailure(
-                    "the link stays, because the agent has no control socket; create \(Installation.agentRuntimeFolder), "
-                        + "and restart the agent with that folder in RUNTIME_DIRECTORY")
-            }
-            return Terminal.write("No agent answers.\n")
+            return try await confirmThatNoAgentRuns()
         }
         Terminal.write(try await ControlSocket.unlink(in: Installation.agentRuntimeFolder).printable + "\n")
+    }
+
+    private func confirmThatNoAgentRuns() async throws {
+        let client = try AgentArguments.usual(file: nil).client(isQuiet: true)
+        do { _ = try await client.list("nodes") } catch is NoAgent {
+            return Terminal.write("No agent answers at http://\(client.call.server).\n")
+        } catch {
+            // An agent that refuses the token, or that answers too late, still has its link.
+        }
+        throw CommandFailure(
+            "the link stays, because the agent has no control socket; create \(Installation.agentRuntimeFolder), "
+                + "and restart the agent with that folder in RUNTIME_DIRECTORY")
     }
 }
