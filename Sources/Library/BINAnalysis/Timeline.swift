@@ -52,6 +52,8 @@ public struct Timeline: CollectingSink {
         public var change: ReplicaChange
         /// The URI of the changed contact, the Call-ID of the changed dialog, or the changed address of record.
         public var name: String?
+        /// The state of the contact or dialog after an insert or update; nil for other effects.
+        var revision: RecordRevision?
     }
 
     /// The contacts and dialogs of the user or call on one node.
@@ -287,6 +289,6 @@ public struct Timeline: CollectingSink {
             case .addressOfRecord(let handle): node.replica.contacts.name(of: handle)
             default: nil
             }
-        return Effect(node: node.node, change: change, name: name)
+        return Effect(node: node.node, change: change, name: name, revision: RecordRevision(change, in: node.replica))
     }
 }

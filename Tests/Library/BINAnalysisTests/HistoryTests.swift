@@ -232,12 +232,34 @@ import Testing
             bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1), at: time)
         var story = history.story(of: .user("bob")) { _ in }
         var onSender = story
-        let names: Set<String>? = hasPhone.map { $0 ? ["bob", contact.uri] : [] }
+        let records = hasPhone.map { (contacts: $0 ? [contact] : [], dialogs: [Dialog]()) }
         let repair = repairedAt.map { CaptureTime(nanosecondsSinceEpoch: $0) }
-        story.keepEffects(confirmedBy: ServerHoldings(of: 2, names: names, repairedAt: repair))
+        story.keepEffects(confirmedBy: ServerHoldings(of: 2, records: records, repairedAt: repair))
         #expect(Set(story.entries.flatMap(\.effects).map(\.node.id)) == Set(nodes))
-        onSender.keepEffects(confirmedBy: ServerHoldings(of: 1, names: names, repairedAt: repair))
+        onSender.keepEffects(confirmedBy: ServerHoldings(of: 1, records: records, repairedAt: repair))
         #expect(Set(onSender.entries.flatMap(\.effects).map(\.node.id)) == [1])
+    }
+
+    /// Node 1 has sent a registration and two refreshes to node 2. A firewall may have dropped the refreshes.
+    @Test(arguments: [1, 2, 3] as [Int32])
+    func `a story shows only the refreshes that the receiver has`(cseq: Int32) throws {
+        let time = CaptureTime(nanosecondsSinceEpoch: 5)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), since: time)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 2))
+        var contact = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.18", expires: 1_800_000_000)
+        for number: Int32 in 1...3 {
+            contact.cseq = number
+            let packet = number == 1 ? try producer.insert(contact) : try producer.update(contact)
+            let bytes = packet.span.bytes
+            history.receive(
+                bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1), at: time)
+        }
+        var story = history.story(of: .user("bob")) { _ in }
+        contact.cseq = cseq
+        story.keepEffects(confirmedBy: ServerHoldings(of: 2, records: ([contact], []), repairedAt: nil))
+        let updates = story.entries.flatMap(\.effects).filter { $0.node.id == 2 && $0.change.action == .updated }
+        #expect(updates.count == cseq - 1)
     }
 
     /// The records have 28 MB. They would fit into 32, but not together with the packets up to the next state.

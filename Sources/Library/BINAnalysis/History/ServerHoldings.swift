@@ -1,5 +1,6 @@
 package import BINCapture
-import BINReplica
+package import BINMessages
+package import BINReplica
 
 /// Confirms the effects in the story of an agent. They follow from captured packets, which a firewall can still drop.
 ///
@@ -8,14 +9,17 @@ package struct ServerHoldings: Sendable {
     private let node: Int32
     /// The AoRs, contact URIs and Call-IDs that the server has; nil if they are unknown.
     private var names: Set<String>?
+    private let revisions: Set<RecordRevision>
     /// The time of the latest repair of these records. The present records cannot confirm an earlier effect.
     private let repairedAt: CaptureTime?
     /// The records whose later effect is confirmed.
     private var explained: Set<String> = []
 
-    package init(of node: Int32, names: Set<String>?, repairedAt: CaptureTime?) {
+    /// - Parameter records: those of the user or call on the server; nil if they are unknown.
+    package init(of node: Int32, records: (contacts: [Contact], dialogs: [Dialog])?, repairedAt: CaptureTime?) {
         self.node = node
-        self.names = names
+        names = records.map { Set($0.flatMap { [$0.aor.name, $0.uri] } + $1.map(\.callID)) }
+        revisions = records.map { Set($0.map(RecordRevision.init) + $1.map(RecordRevision.init)) } ?? []
         self.repairedAt = repairedAt
     }
 
@@ -32,9 +36,18 @@ package struct ServerHoldings: Sendable {
         let isCertain = isOnSender || effect.change.action == .expired
         guard effect.node.id == node else { return isCertain }
         let name = effect.name ?? ""
-        let stores = effect.change.action == .inserted || effect.change.action == .updated
-        guard isCertain || explained.contains(name) || names?.contains(name) == stores else { return false }
+        guard isCertain || explained.contains(name) || recordsShow(effect, of: name) else { return false }
         explained.insert(name)
         return true
+    }
+
+    private func recordsShow(_ effect: Timeline.Effect, of name: String) -> Bool {
+        guard let names else { return false }
+        switch effect.change.action {
+        case .inserted: return names.contains(name)
+        // The server has the name also if it has missed the update.
+        case .updated: return effect.revision.map(revisions.contains) ?? names.contains(name)
+        default: return !names.contains(name)
+        }
     }
 }

@@ -16,19 +16,18 @@ extension ServerHoldings {
             case .user(let name): [RecordSearch(.contact, text: name, isUser: true, limit: limit)]
             case .call(let id): LiveCopies.kinds.map { RecordSearch($0, text: id, limit: limit) }
             }
-        var names: Set<String>? = []
+        var held: (contacts: [Contact], dialogs: [Dialog])? = ([], [])
         for search in searches {
             let found = try await own.search(search)
             guard found.isComplete, let records = ClusterData.Node(own.node, found) else {
-                names = nil
+                held = nil
                 break
             }
             let data = ClusterData([records], at: .now)
-            let contacts = data.contacts(containing: "", after: nil, limit: .max).elements.map(\.contact)
-            let calls = data.dialogs(containing: "", after: nil, limit: .max).elements.map(\.dialog.callID)
-            names?.formUnion(contacts.flatMap { [$0.aor.name, $0.uri] } + calls)
+            held?.contacts += data.contacts(containing: "", after: nil, limit: .max).elements.map(\.contact)
+            held?.dialogs += data.dialogs(containing: "", after: nil, limit: .max).elements.map(\.dialog)
         }
         let repairedAt = latestRepair?["time"].flatMap { CaptureTime(seconds: $0.text) }
-        self.init(of: own.node, names: names, repairedAt: repairedAt)
+        self.init(of: own.node, records: held, repairedAt: repairedAt)
     }
 }
