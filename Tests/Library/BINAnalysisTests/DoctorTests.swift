@@ -414,6 +414,20 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(places(cluster) == ["wrong-url": Finding.Place(node: 1, link: NodePair(1, 2))])
     }
 
+    @Test(arguments: [true, false])
+    func `the lists of the servers show a detour that a capture lacks`(hasDetour: Bool) {
+        var cluster = cluster(1, 2, 3)
+        for pair in [NodePair(1, 2)] + (hasDetour ? [] : [NodePair(1, 3)]) {
+            cluster.live.missingLinks[pair] = LiveObservations.MissingLink(since: time(10), state: "Down")
+            cluster.live.missingLinks[pair.reversed] = cluster.live.missingLinks[pair]
+        }
+        let captured = Finding(
+            reported: "broken-link", .critical, Finding.Place(link: NodePair(1, 2)), since: nil, summary: "",
+            effect: ObservedCluster.linkEffect, evidence: [], remedy: "", commands: [])
+        let effects = RootCauses(in: cluster).reduce([captured]).map(\.effect)
+        #expect(effects == [hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect])
+    }
+
     @Test(arguments: ["server", "guest", "idle row"])
     func `only a running server is a detour`(third: String) {
         var cluster = cluster(1, 2, 9)

@@ -6,9 +6,14 @@ package struct RootCauses: Sendable {
     let servers: Set<Int32>
     /// The servers that are known to run, because their management interface answers.
     private let running: Set<Int32>
+    /// The links that both ends have given up, and for which they use a third server.
+    private var bypassed: Set<NodePair> = []
 
     package init(in cluster: ObservedCluster) {
         self.init(servers: Set(cluster.ids).subtracting(cluster.guests), running: Set(cluster.live.servers.keys))
+        let missing = cluster.live.missingLinks
+        bypassed = Set(
+            missing.keys.filter { missing[$0.reversed] != nil && cluster.forwarder(between: [$0.from, $0.to]) != nil })
     }
 
     init(servers: Set<Int32>, running: Set<Int32>) {
@@ -20,7 +25,7 @@ package struct RootCauses: Sendable {
     package func reduce(_ findings: [Finding]) -> [Finding] {
         let clusters = Dictionary(grouping: findings) { $0.place.cluster ?? 0 }.sorted { $0.key < $1.key }
         return clusters.flatMap {
-            joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences(joiningHangs($1)))))
+            joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences(joiningHangs($1)).map(notingDetour))))
         }
         .sorted { $0.severity > $1.severity }
     }
@@ -71,6 +76,16 @@ package struct RootCauses: Sendable {
         }
         // A later version of the agent may have further rules.
         return kept.map(\.finding) + known.filter { $0.knownRule == nil }
+    }
+
+    /// Corrects the effect of a failed link that has a detour. The capture of one host need not show the detour.
+    private func notingDetour(_ finding: Finding) -> Finding {
+        guard finding.effect == ObservedCluster.linkEffect, finding.place.cluster == nil,
+            finding.place.link.map(bypassed.contains) == true
+        else { return finding }
+        var finding = finding
+        finding.effect = ObservedCluster.detourEffect
+        return finding
     }
 
     /// Returns the links of a symptom, each with the lower id first.
