@@ -85,7 +85,7 @@ package struct LoopbackNode: Hashable, Sendable, CustomStringConvertible {
         [
             "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
             ServerCommand.reloadNodes.line(for: release),
-            "That restarts the links. Two seconds later, let each backup fetch the registrations of that moment:",
+            "That restarts the links. Two seconds later, fetch the registrations of that moment on the backup, or on each active server:",
             ServerCommand.syncPhones.line(for: release),
         ]
     }

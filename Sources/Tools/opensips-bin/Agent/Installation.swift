@@ -7,6 +7,7 @@ import LibC
 enum Installation {
     static let folder = "/etc/opensips-bin"
     static let configuration = "\(folder)/config.yaml"
+    static let stateFolder = "/var/lib/opensips-bin"
     static let (keys, token) = ("gossip.keys", "token")
 
     /// The folder that exists while the service runs; nil unless systemd or the operator names one.

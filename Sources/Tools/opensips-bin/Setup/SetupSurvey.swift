@@ -197,7 +197,7 @@ struct SetupSurvey {
         let start = """
             Start the agent:
                 sudo mkdir -p \(folder)
-                sudo env RUNTIME_DIRECTORY=\(folder) opensips-bin agent --config \(options.config) --state /var/lib/opensips-bin
+                sudo env RUNTIME_DIRECTORY=\(folder) opensips-bin agent --config \(options.config) --state \(Installation.stateFolder)
             """
         var steps = plan.startsService ? [] : [start]
         if server != nil, options.keyFile == nil {
