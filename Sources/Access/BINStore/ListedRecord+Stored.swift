@@ -10,12 +10,13 @@ extension ListedRecord {
         ("state", .integer, .dialogState), ("startTs", .integer, .unixTime), ("timeout", .integer, .unixTime),
     ]
 
-    /// Parses the JSON object that a mirror stored. Returns nil if `text` is not a JSON object.
+    /// Parses the JSON object that a mirror stored. Returns nil if `text` is not a JSON object with members.
     package init?(json text: String) {
-        let bytes = Array(text.utf8)
-        guard let object = try? JSONParser.parse(bytes), case .object = object else { return nil }
+        guard let object = try? JSONParser.parse(Array(text.utf8)), case .object(let members) = object, !members.isEmpty
+        else { return nil }
         self.init()
-        json = bytes
+        // Another program may have written the object with spaces and line breaks.
+        json = Array(object.text.utf8)
         for (name, kind, meaning) in ListedRecord.known {
             if kind == .text, let text = object[name.description]?.string {
                 append(name, text, meaning)
