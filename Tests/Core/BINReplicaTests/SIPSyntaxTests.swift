@@ -10,4 +10,10 @@ import Testing
         #expect(SIPSyntax.isPath("<\(uri)>") == isValid)
         #expect(SIPSyntax.userAndHost(of: uri)?.user.wireBytes.count == (isValid ? length : nil))
     }
+
+    @Test(arguments: ["sip:a>b@example.org", "sip:a@example.org;x>,<tel", "sip:a@example.org?x=>"])
+    func `a URI cannot end its brackets in a header`(uri: String) {
+        #expect(!SIPSyntax.isURI(uri))
+        #expect(SIPSyntax.isURI(uri.filter { $0 != ">" }))
+    }
 }

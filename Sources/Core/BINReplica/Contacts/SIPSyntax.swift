@@ -10,7 +10,9 @@ package enum SIPSyntax {
     package static func isURI(_ text: String) -> Bool { isURI(text.wireBytes[...]) }
 
     private static func isURI(_ bytes: Bytes) -> Bool {
-        guard bytes.allSatisfy({ $0 > 0x20 }), let (scheme, rest) = bytes.cut(at: ":") else { return false }
+        // A server puts a URI between < and > when it writes a header.
+        guard bytes.allSatisfy({ $0 > 0x20 && $0 != UInt8(ascii: ">") }), let (scheme, rest) = bytes.cut(at: ":")
+        else { return false }
         let (user, tail) = rest.cut(at: "@").map { (Bytes?.some($0), $1) } ?? (nil, rest)
         let (place, headers) = tail.cut(at: "?") ?? (tail, [])
         let (host, parameters) = place.cut(at: ";") ?? (place, [])
