@@ -45,14 +45,19 @@ extension FuzzProperty {
 }
 
 private enum Consumed {
-    /// Returns the change that a receiver reads. Senders leave out some pipes (RL-7) and some flags of contacts.
+    /// Returns the change that a receiver reads. Senders leave out some pipes (RL-7), some flags of contacts, and the
+    /// suffix `/b` of names.
     static func sendable(
         _ change: ReplicationChange, towards release: Release, _ read: ReplicationChange?
     ) -> ReplicationChange {
         switch (change, read) {
-        case (.pipeCounts(let pipes), _):
-            return .pipeCounts(
-                pipes.filter { release >= Release(3, 3, 0) ? $0.flags.contains(.bin) : !$0.flags.contains(.cachedb) })
+        case (.profileCounts(var counts), _):
+            for index in counts.indices { counts[index].profile = counts[index].profile.withoutReplicationSuffix }
+            return .profileCounts(counts)
+        case (.pipeCounts(var pipes), _):
+            guard release >= Release(3, 3, 0) else { return .pipeCounts(pipes.filter { !$0.flags.contains(.cachedb) }) }
+            for index in pipes.indices { pipes[index].name = pipes[index].name.withoutReplicationSuffix }
+            return .pipeCounts(pipes.filter { $0.flags.contains(.bin) })
         case (.contactInserted(var contact), .contactInserted(let read)):
             if read.flags.isSubset(of: contact.flags) { contact.flags = read.flags }
             return .contactInserted(contact)
