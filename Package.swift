@@ -50,7 +50,33 @@ func tests(_ path: String, _ dependencies: [Target.Dependency], data: [String] =
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
+/// Adds the indirect dependencies of each target to its direct ones.
+///
+/// SwiftPM compiles a module again only if a direct dependency has changed. A module that imports an indirect one would
+/// keep the former layout of its types, and the program would crash.
+func withIndirectDependencies(_ targets: [Target]) -> [Target] {
+    let direct = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.dependencies) })
+    for target in targets {
+        var (pending, seen) = (target.dependencies[...], Set<String>())
+        target.dependencies = []
+        while let dependency = pending.popFirst() {
+            guard seen.insert(dependency.name).inserted else { continue }
+            target.dependencies.append(dependency)
+            // A dependency with a condition is not followed, because its own dependencies would lose the condition.
+            if case .byNameItem(let name, nil) = dependency { pending += direct[name] ?? [] }
+        }
+    }
+    return targets
+}
+
 extension Target.Dependency {
+    var name: String {
+        switch self {
+        case .targetItem(let name, _), .productItem(let name, _, _, _), .byNameItem(let name, _): name
+        @unknown default: "\(self)"
+        }
+    }
+
     static var arguments: Self { .product(name: "ArgumentParser", package: "swift-argument-parser") }
     static var logging: Self { .product(name: "Logging", package: "swift-log") }
     static var metrics: Self { .product(name: "Metrics", package: "swift-metrics") }
@@ -268,5 +294,5 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
-    targets: core + access + library + services + tools + support + checks
+    targets: withIndirectDependencies(core + access + library + services + tools + support + checks)
 )
