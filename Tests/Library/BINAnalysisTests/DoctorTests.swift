@@ -428,6 +428,19 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(effects == [hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect])
     }
 
+    /// A loopback node is a guest, and has no link while its agent is stopped.
+    @Test(arguments: [true, false])
+    func `a node that keeps one link is not isolated`(isGuest: Bool) {
+        var cluster = cluster(1, 2, 3, 9)
+        if isGuest { cluster.roles[9] = .observer }
+        for pair in [NodePair(1, 3), NodePair(3, 9)] {
+            cluster.live.missingLinks[pair] = LiveObservations.MissingLink(since: time(10), state: "Down")
+            cluster.live.missingLinks[pair.reversed] = cluster.live.missingLinks[pair]
+        }
+        let links = cluster.findings().filter { $0.rule == "missing-link" }.map(\.place.link)
+        #expect(links == (isGuest ? [NodePair(1, 3)] : [NodePair(1, 3), NodePair(3, 9)]))
+    }
+
     @Test(arguments: ["server", "guest", "idle row"])
     func `only a running server is a detour`(third: String) {
         var cluster = cluster(1, 2, 9)

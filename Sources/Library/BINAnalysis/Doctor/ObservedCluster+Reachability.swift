@@ -141,7 +141,10 @@ extension ObservedCluster {
 
     /// Returns the places of broken links. A node without any link is one place, not one for each link.
     func places(of broken: [NodePair]) -> [Finding.Place] {
-        let isolated = ids.first { node in broken.count > 1 && broken.allSatisfy { $0.from == node || $0.to == node } }
+        let ends = Set(broken.flatMap { [$0.from, $0.to] })
+        let isolated = ids.first { node in
+            broken.count > 1 && broken.allSatisfy { $0.from == node || $0.to == node } && ends.isSuperset(of: servers)
+        }
         return isolated.map { [Finding.Place(node: $0)] } ?? broken.map { Finding.Place(link: $0) }
     }
 }
