@@ -72,6 +72,18 @@ import Testing
         }
     }
 
+    @Test func `a repair that was only reported hides no effect in a story`() async throws {
+        try await AgentCluster.run(SiteOptions(nodes: 1...2, settings: "heal: report")) { site in
+            try await Player.play(["agents", "register ann at 1", "wait 3", "cut 2", "reset 1 2"], at: site)
+            try await Player.play(["register ann at 1", "wait 30", "mend", "wait 120"], at: site)
+            let story = try #require(await site.agents[2]?.get("/v1/story?aor=ann")?.first)
+            #expect(story["repairs"]?.array?.last?["written"] == .bool(false))
+            let changes = (story["events"]?.array ?? []).flatMap { $0["changes"]?.array ?? [] }
+            let actions = changes.filter { $0["node"] == "2" }.map { $0.text(of: "action") }
+            #expect(Set(actions) == ["inserted"], "\(story.text)")
+        }
+    }
+
     @Test func `a story ends with the expiry of its phone, even if no packet follows`() async throws {
         try await AgentCluster.run(pair) { site in
             try await Player.play(["agents"], at: site)

@@ -95,7 +95,7 @@ struct AgentConsole: ConsoleModel {
         guard let own = agent.localServer else { throw ConsoleProblem(.serviceUnavailable, agent.absence) }
         var story = try await own.console.story(of: subject)
         story.nameAgent(at: Set(own.logs.members.rows.values.map(\.node)))
-        let repair = try await repairs(of: subject)?.last
+        let repair = try await repairs(of: subject)?.last { $0["written"] == .bool(true) }
         story.keepEffects(confirmedBy: try await ServerHoldings(of: subject, on: own, latestRepair: repair))
         return story
     }
