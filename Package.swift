@@ -88,7 +88,7 @@ extension Target.Dependency {
     static func nio(_ name: String) -> Self { .product(name: name, package: "swift-nio") }
 }
 
-// A module may import those that it names, and what these import.
+// A module may import its direct and indirect dependencies. The lists below name only the direct ones.
 
 let core = [
     module("Core/BINWire", ["CZlib"], settings: wireSettings),

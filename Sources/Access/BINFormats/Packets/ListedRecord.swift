@@ -13,7 +13,7 @@ package struct ListedRecord: Sendable {
     package var holders: [String] = []
     /// The names of the fields whose values the source does not tell.
     package var unknown: Set<String> = []
-    /// The JSON object from which the record was parsed, if any, without white space. It is printed unchanged.
+    /// The compact form of the JSON object from which the record was parsed, if any. It is printed unchanged.
     package var json: [UInt8]?
 
     package init(bytes: [UInt8] = [], fields: [FieldNode] = [], node: String? = nil) {

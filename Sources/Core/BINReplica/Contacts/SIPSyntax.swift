@@ -10,7 +10,7 @@ package enum SIPSyntax {
     package static func isURI(_ text: String) -> Bool { isURI(text.wireBytes[...]) }
 
     private static func isURI(_ bytes: Bytes) -> Bool {
-        // A server puts a URI between < and > when it writes a header.
+        // A server writes a URI between < and > in a header, so a > would end the URI early.
         guard bytes.allSatisfy({ $0 > 0x20 && $0 != UInt8(ascii: ">") }), let (scheme, rest) = bytes.cut(at: ":")
         else { return false }
         let (user, tail) = rest.cut(at: "@").map { (Bytes?.some($0), $1) } ?? (nil, rest)

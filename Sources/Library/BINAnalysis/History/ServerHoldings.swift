@@ -12,7 +12,7 @@ package struct ServerHoldings: Sendable {
     private let revisions: Set<RecordRevision>
     /// The time of the latest repair of these records. The present records cannot confirm an earlier effect.
     private let repairedAt: CaptureTime?
-    /// The records whose later effect is confirmed.
+    /// The records with a confirmed effect. All their earlier effects then count as confirmed, too.
     private var explained: Set<String> = []
 
     /// - Parameter records: those of the user or call on the server; nil if they are unknown.
@@ -45,7 +45,7 @@ package struct ServerHoldings: Sendable {
         guard let names else { return false }
         switch effect.change.action {
         case .inserted: return names.contains(name)
-        // The server has the name also if it has missed the update.
+        // A server that has missed an update still has the record, so the name alone proves nothing.
         case .updated: return effect.revision.map(revisions.contains) ?? names.contains(name)
         default: return !names.contains(name)
         }

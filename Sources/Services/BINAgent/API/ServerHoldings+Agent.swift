@@ -8,7 +8,7 @@ import BINReplica
 
 extension ServerHoldings {
     /// Reads what the agent's own server has of a user or call.
-    /// - Parameter latestRepair: the latest repair of that user or call, in the form of `/v1/repairs`.
+    /// - Parameter latestRepair: the latest written repair of that user or call, in the form of `/v1/repairs`.
     init(of subject: Timeline.Subject, on own: LocalServer, latestRepair: JSONValue?) async throws {
         let limit = RecordSearch.limits.upperBound
         let searches =
