@@ -40,6 +40,7 @@ struct HealingRuns: Sendable {
                 } else if let text = result.errors.first {
                     print("\(conduct) seed \(seed), counted: \(text)")
                 }
+                for text in result.missing { print("\(conduct) seed \(seed), missing: \(text)") }
             }
             summarize(results.map(\.1), conduct)
         }
@@ -59,6 +60,8 @@ struct HealingRuns: Sendable {
               \(results.count { !($0.errors + $0.mishaps).isEmpty }) had an outcome that is worse than without agents
               wrong records: \(wrong.withAgents) with agents, \(wrong.alone) without (\(share))
               of these, wrong only with agents: \(sum(\.changed.worse)), only without: \(sum(\.changed.better))
+              live calls and phones that are missing only with agents: \(sum(\.missing.count))
+              ended calls and phones that stay only with agents: \(sum(\.lingering.count))
               calls that were hung up, billed by a timer or refused: \(sum(\.harmedCalls.withAgents)) with agents, \
             \(sum(\.harmedCalls.alone)) without
             """)

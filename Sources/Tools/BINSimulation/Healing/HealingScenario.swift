@@ -17,6 +17,10 @@ package struct HealingScenario: Sendable {
         package var wrong = (withAgents: 0, alone: 0)
         /// The number of records that are wrong on a server only with agents, and the number that are wrong only without.
         package var changed = (worse: 0, better: 0)
+        /// The live calls and phones that a server lacks only with agents, as sentences.
+        package var missing: [String] = []
+        /// The ended calls and phones that a server keeps only with agents, as sentences.
+        package var lingering: [String] = []
         /// The numbers of calls that were hung up, billed by a timer, or refused.
         package var harmedCalls = (withAgents: 0, alone: 0)
         /// The faults, deeds, repairs and changes of records, if ``tellsStory`` is set.
@@ -26,9 +30,17 @@ package struct HealingScenario: Sendable {
         package var failures: [String] { breaches.map(\.text) + violations + errors }
     }
 
-    /// The things that a cluster has besides contacts, calls and gateways of one release.
+    /// The ways in which a site differs from the plain one: a pair with one tag, or active servers with a tag each.
     package enum Shape: CaseIterable, Sendable {
         case plain, mixedReleases, midRegistrar, cache
+        /// The servers have no sharing tags.
+        case untagged
+        /// A pair has two floating addresses, each with a tag.
+        case twoTags
+        /// A takeover needs ten seconds.
+        case slowTakeover
+        /// With heedless users, the script of a server removes the phones and marks the gateways that it cannot reach.
+        case scripts
     }
 
     /// The behaviour of phones, callers and operators.
@@ -155,7 +167,10 @@ package struct HealingScenario: Sendable {
                 result.wrong.withAgents += 1
                 if isRightAlone {
                     result.changed.worse += 1
-                    harms.append("\(subject) is worse: node \(host + 1) has \(forms), not \(truth)")
+                    let harm = "\(subject) is worse: node \(host + 1) has \(forms), not \(truth)"
+                    harms.append(harm)
+                    if subject.isPhoneOrCall, forms.isEmpty { result.missing.append(harm) }
+                    if subject.isPhoneOrCall, truth.isEmpty { result.lingering.append(harm) }
                 } else if hasOnlyCuts, conduct == .careful, users.mustHeal(subject),
                     !mustStay(subject, healed, users, site, agents)
                 {

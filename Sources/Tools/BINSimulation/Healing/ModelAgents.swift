@@ -93,7 +93,9 @@ struct ModelAgents {
         traits.pingedContacts = .flagged(ModelCluster.pingFlag)
         traits.loadsContacts = site.hasSQL
         traits.keepsTwins = knowsMatching ? site.circumstances.keepsTwins : nil
-        traits.hasAddresses = site.hasAddress(host)
+        // An agent that reads the configuration of its server knows both the matching mode and the registrar.
+        if knowsMatching { traits.registrar = site.circumstances.contactLimit == nil ? .plain : .limited }
+        traits.hasAddresses = site.hasAllAddresses(host)
         healer.advance(to: now)
         healer.note(traits)
         healer.note(mayBeFederated: false)

@@ -42,13 +42,14 @@ struct ModelCluster {
     static let gateways: [String: Int32] = ["east": 0, "west": 0]
     /// The flags of a gateway that has answered no probe.
     static let failedProbe: Int32 = 4
+    static let switchedOff: Int32 = 12
     static let pingFlag = "REMOVE"
     private static let pingTimeout: Int64 = 5000
 
     init(_ site: ModelSite) {
         servers = site.hosts.map { Self.emptyServer($0, site) }
         tables = servers
-        servers[0].tags = [ModelSite.tag(0)]
+        servers[0].tags = site.tags.intersection([ModelSite.tag(0)])
         outboxes = site.hosts.map { _ in [] }
         isSynced = site.hosts.map { _ in true }
         answeredAt = site.hosts.map { _ in 0 }
@@ -59,7 +60,7 @@ struct ModelCluster {
         var server = ModelServer(
             Int32(host + 1), keepsTwins: site.circumstances.keepsTwins, release: site.release(of: host))
         server.gateways = gateways
-        server.tags = site.isPair ? [] : [ModelSite.tag(host)]
+        server.tags = site.isPair ? [] : site.tags.intersection([ModelSite.tag(host)])
         return server
     }
 
@@ -79,13 +80,16 @@ struct ModelCluster {
     mutating func advance(in site: ModelSite, isLive: (String) -> Bool) {
         for host in site.hosts where site.startedAt[host] == site.now { restart(host, site) }
         if site.beginsFullStop { tables = site.hosts.map { Self.emptyServer($0, site) } }
-        for tag in site.takenTags { perform(at: site.serving[tag]) { $0.activate(ModelSite.tag(tag)) } }
+        for tag in site.takenTags where site.hasTags {
+            perform(at: site.serving[tag]) { $0.activate(ModelSite.tag(tag)) }
+        }
         for sender in site.hosts { deliver(from: sender, site) }
         for host in site.hosts where site.isRunning(host) {
             if !isSynced[host] { sync(host, site) }
             if site.isPlugged(host), site.hasAddress(host) { answeredAt[host] = site.now }
             if site.now.isMultiple(of: 1000) { runTimers(of: host, site, isLive) }
             if site.circumstances.probesGateways, site.now.isMultiple(of: 2000) { probeGateways(from: host, site) }
+            if site.shape == .scripts, site.conduct == .heedless { runScript(of: host, site) }
             if site.hasSQL, site.now.isMultiple(of: 2000) { tables[host] = servers[host] }
         }
     }
@@ -141,8 +145,24 @@ struct ModelCluster {
         servers[host].cache = donor.cache
     }
 
+    /// Returns whether a server acts as a master. Without tags, it cannot tell that it has lost its network.
+    private func isMaster(_ host: Int, _ site: ModelSite) -> Bool {
+        site.hasTags ? !servers[host].tags.isEmpty : !site.isPlugged(host)
+    }
+
+    /// Lets a failure route give up one phone and one gateway that a server without a network cannot reach.
+    private mutating func runScript(of host: Int, _ site: ModelSite) {
+        guard site.now.isMultiple(of: 3000), !site.isPlugged(host), isMaster(host, site) else { return }
+        if let contact = servers[host].contacts.min(by: { $0.uri < $1.uri }) {
+            perform(at: host) { $0.remove(contact) }
+        }
+        if let name = servers[host].gateways.filter({ $1 == 0 }).keys.min() {
+            perform(at: host) { $0.set(gateway: name, flags: Self.switchedOff) }
+        }
+    }
+
     private mutating func probeGateways(from host: Int, _ site: ModelSite) {
-        guard !servers[host].tags.isEmpty else { return }
+        guard isMaster(host, site) else { return }
         for (name, flags) in servers[host].gateways.sorted(by: <) where flags == 0 || flags == Self.failedProbe {
             let found = site.reaches(host, gateway: name) && site.hasAddress(host) ? 0 : Self.failedProbe
             if found != flags { perform(at: host) { $0.set(gateway: name, flags: found) } }
@@ -164,13 +184,13 @@ struct ModelCluster {
             }
             let isPingDue = site.now.isMultiple(of: Self.pingTimeout)
             let isLive = isLive(call.callID) && effects[call.callID]?.endsAlone(site) != true
-            let lacksMedia = site.circumstances.hasMediaRelay && isDeaf && !servers[host].tags.isEmpty
+            let lacksMedia = site.circumstances.hasMediaRelay && isDeaf && isMaster(host, site)
             guard hasExpired || lacksMedia || call.isPinged && isPingDue && (isDeaf || !isLive) else { continue }
             effects[call.callID, default: Effects()].timedOut += 1
             if site.isPlugged(host), isLive { effects[call.callID]?.isHungUp = true }
             perform(at: host) { $0.end(call) }
         }
-        guard isDeaf, !site.isPlugged(host), !servers[host].tags.isEmpty else { return }
+        guard isDeaf, !site.isPlugged(host), isMaster(host, site) else { return }
         for contact in servers[host].contacts where contact.flagNames.contains(Self.pingFlag) {
             perform(at: host) { $0.remove(contact, withAoR: false) }
         }

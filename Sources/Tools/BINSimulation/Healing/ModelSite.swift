@@ -64,8 +64,8 @@ struct ModelSite {
     {
         self.shape = shape
         self.conduct = conduct
-        isPair = random.happens(1, of: 2)
-        let count = isPair ? 2 : random.happens(1, of: 50) ? 8 : 2 + random.below(3)
+        isPair = random.happens(1, of: 2) && shape != .twoTags
+        let count = isPair || shape == .twoTags ? 2 : random.happens(1, of: 50) ? 8 : 2 + random.below(3)
         hosts = 0..<count
         circumstances = conduct == .heedless ? ModelCircumstances(hosts: count, seed: seed) : ModelCircumstances()
         hasSQL = random.happens(1, of: 4)
@@ -97,10 +97,13 @@ struct ModelSite {
 
     static func tag(_ index: Int) -> String { "tag\(index)" }
 
-    var tags: Set<String> { Set(serving.indices.map(Self.tag)) }
+    var hasTags: Bool { shape != .untagged }
+    var tags: Set<String> { hasTags ? Set(serving.indices.map(Self.tag)) : [] }
+    var hasFloatingAddress: Bool { isPair || shape == .twoTags }
+    private var takeoverTime: Int64 { shape == .slowTakeover ? 10_000 : 1500 }
 
     /// The sharing tag of a cluster that has only one. Its server also owns the phones, and the calls without a tag.
-    var onlyTag: String? { serving.count == 1 ? Self.tag(0) : nil }
+    var onlyTag: String? { tags.count == 1 ? Self.tag(0) : nil }
 
     var clocksAgree: Bool { skews.allSatisfy { $0 == 0 } }
 
@@ -122,7 +125,10 @@ struct ModelSite {
 
     func isUsable(_ host: Int) -> Bool { isRunning(host) && isPlugged(host) && now - startedAt[host] >= 2000 }
 
-    func hasAddress(_ host: Int) -> Bool { !isPair || serving[0] == host }
+    /// Returns whether phones can talk to a host.
+    func hasAddress(_ host: Int) -> Bool { !hasFloatingAddress || serving.contains(host) }
+
+    func hasAllAddresses(_ host: Int) -> Bool { !hasFloatingAddress || serving.allSatisfy { $0 == host } }
 
     var beginsFullStop: Bool { active.contains { $0.kind == .fullStop && $0.period.lowerBound == now } }
 
@@ -201,7 +207,7 @@ struct ModelSite {
             let isMoved = has(host) { $0.kind == .takeover && $0.period.lowerBound == now }
             // A restarted server has its own tag by its configuration. Its calls return once the others can hear of that.
             let returns = !isPair && host != tag && startedAt[tag] > 0 && isUsable(tag) && path(host, tag) == .open
-            guard returns || isMoved && (isPair || startedAt[tag] < 0) || now - servedAt[tag] > 1500,
+            guard returns || isMoved && (isPair || startedAt[tag] < 0) || now - servedAt[tag] > takeoverTime,
                 let next = returns ? tag : hosts.first(where: { $0 != host && isUsable($0) })
             else { continue }
             serving[tag] = next

@@ -11,6 +11,13 @@ struct ModelUsers {
         case gateway(String)
         case key(String)
 
+        var isPhoneOrCall: Bool {
+            switch self {
+            case .phone, .call: true
+            case .gateway, .key: false
+            }
+        }
+
         init?(_ repaired: Repair.Subject) {
             if let index = repaired.contact.flatMap({ Int($0.dropFirst(4).prefix(while: \.isNumber)) }) {
                 self = .phone(index)
@@ -176,7 +183,7 @@ struct ModelUsers {
         for host in site.hosts where !site.isRunning(host) { gateways[host] = sharedGateways }
         deeds += cache.act(on: &clusters, site, isBusy: isBusy)
         let anyHost = random.below(site.hosts.count)
-        let host = site.isPair ? site.serving[0] : anyHost
+        let host = site.hasFloatingAddress ? site.serving[anyHost % site.serving.count] : anyHost
         guard isBusy, site.isUsable(host) else { return }
         switch random.below(site.now < ModelAgents.start ? 8 : 16) {
         case 0...5: change(phone: random.below(phones.count), at: host, &clusters, site)
@@ -273,11 +280,12 @@ struct ModelUsers {
         let tags = (0..<(kind == 0 ? 2 : 1)).map { _ in random.below(site.serving.count) }
         guard tags.allSatisfy({ site.isUsable(site.serving[$0]) }) else { return }
         let dialogs = tags.enumerated().map { passage, tag in
-            var dialog = ModelCall(Self.callID(calls.count), tag: isHeedless && kind == 5 ? nil : ModelSite.tag(tag))
+            let isUntagged = !site.hasTags || isHeedless && kind == 5
+            var dialog = ModelCall(Self.callID(calls.count), tag: isUntagged ? nil : ModelSite.tag(tag))
             dialog.passage = passage
             dialog.variables["hop"] = "\(passage)"
             dialog.cseq = 0
-            dialog.isPinged = kind == 1 || kind == 2
+            dialog.isPinged = site.hasTags && (kind == 1 || kind == 2)
             dialog.start = site.unixSeconds(at: site.serving[tag])
             return (dialog, tag)
         }
