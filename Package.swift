@@ -191,7 +191,7 @@ let checks = [
     tests("Core/BINReplicaTests", ["BINReplica"]),
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
-    tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"]),
+    tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"], data: ["guard-verdicts.txt"]),
     tests("Core/ServerFactsTests", ["ServerFacts"]),
     tests("Core/BINFailoverTests", ["BINFailover"]),
     tests("Core/CorpusTests", ["FuzzProperties"]),

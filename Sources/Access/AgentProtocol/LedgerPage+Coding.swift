@@ -49,7 +49,7 @@ extension LedgerPage.Repetition {
 extension LedgerPage {
     /// The members that all readers take for false, 0 or empty if they are absent.
     private static let optional: Set = [
-        "more", "learned", "announcement", "restarted", "holds", "drains", "nextCount", "tags", "stopped", "taken",
+        "more", "announcement", "holds", "drains", "nextCount", "stopped", "taken",
         "waited", "disabled", "true", "false",
     ]
 
@@ -61,14 +61,14 @@ extension LedgerPage {
     private var allMembers: [(name: String, value: JSONValue)] {
         [
             ("release", .string("\(release)")), ("run", .of(run)), ("next", .of(next)), ("more", .bool(hasMore)),
-            ("now", .of(now)), ("listening", .bool(isListening)), ("gaps", .of(gaps)), ("learned", .bool(hasLearned)),
+            ("now", .of(now)), ("listening", .bool(isListening)), ("gaps", .of(gaps)),
             ("path", .string(link.path.rawValue)), ("breaks", .of(link.breaks)), ("announcement", .of(announcement)),
-            ("restarted", .bool(hasRestarted)), ("announcements", .array(announcements.map { .of($0.count) })),
+            ("announcements", .array(announcements.map { .of($0.count) })),
             ("holds", .bool(link.holdsPackets)), ("drains", .of(link.drains)), ("nextCount", .of(nextCount)),
-            ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
+            ("counts", .array(counts.map { .of($0.count) })),
             ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
             ("taken", .array(takenTags.sorted { $0.key < $1.key }.map { .array([.string($0), .of($1)]) })),
-            ("testimony", testimony?.json ?? .null), ("waited", .of(waited)), ("disabled", .bool(link.isDisabled)),
+            ("testimony", testimony.json), ("waited", .of(waited)), ("disabled", .bool(link.isDisabled)),
             ("true", numbers(answered: true)), ("false", numbers(answered: false)),
         ]
     }
@@ -92,10 +92,8 @@ extension LedgerPage {
         self.gaps = gaps
         hasMore = object["more"] == .bool(true)
         isListening = object["listening"] == .bool(true)
-        hasLearned = object["learned"] == .bool(true)
         link = ServerLink(path, breaks: breaks)
         announcement = object["announcement"]?.int32 ?? 0
-        hasRestarted = object["restarted"] == .bool(true)
         isStopped = object["stopped"] == .bool(true)
         link.holdsPackets = object["holds"] == .bool(true)
         link.drains = object["drains"]?.int32 ?? 0
@@ -108,7 +106,6 @@ extension LedgerPage {
         waited = object.milliseconds(of: "waited")
         nextCount = object["nextCount"]?.integer ?? 0
         listenedFor = object["listenedFor"]?.integer.flatMap { Self.numbers.contains($0) ? $0 : nil } ?? 0
-        tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)
         for pair in (object["taken"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.array) where pair.count == 2 {
             guard let tag = pair[0].string, let time = pair[1].integer, Self.numbers.contains(time) else { continue }
             takenTags[tag] = time

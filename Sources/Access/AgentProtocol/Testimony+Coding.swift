@@ -15,7 +15,7 @@ extension Testimony {
             "gap": .of(gaps.latest), "blind": .of(gaps.blind), "checks": .array(checks), "tenures": .array(tenures),
             "addresses": hasAddresses.map { .bool($0) } ?? .null, "age": .of(serverAge),
             "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes), "answers": .bool(answers),
-            "corrected": .of(correctedAt),
+            "corrected": .of(correctedAt), "obeys": .bool(obeys), "disabled": .array(disabled.map(Self.json)),
             "unlogged": .array(unlogged.map { Int($0.rawValue) }.sorted().map { .of($0) }),
         ]
     }
@@ -25,7 +25,13 @@ extension Testimony {
         gaps = LogGaps(latest: try Self.time(object["gap"]), blind: try Self.time(object["blind"]))
         serverAge = try Self.time(object["age"])
         writes = object["writes"] != .bool(false)
+        obeys = object["obeys"] == .bool(true)
         answers = object["answers"] == .bool(true)
+        if let value = object["disabled"] {
+            for row in try Self.rows(value, width: 2, limit: Self.disabledLimit) {
+                disabled.append(try Self.period(.array(row)))
+            }
+        }
         if let value = object["corrected"] { correctedAt = try Self.time(value) }
         if let kinds = object["unlogged"]?.array {
             unlogged = Set(

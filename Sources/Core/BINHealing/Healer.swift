@@ -26,25 +26,22 @@ package struct Healer: Sendable {
         package var removalShare = 20
         /// The setting `restore`; nil if the registrar of the server decides.
         package var restore: RestoreScope?
-        /// Whether repairs reach the server. Otherwise they are only reported.
+        /// Whether repairs reach the server. Otherwise they are only reported, unless an operator has ordered them.
         package var writes = true
         /// The number of records that one call looks at closely. A server with more phones counts as large.
         package var slice = 20_000
-        /// A rule to leave out. Simulations use this to show that their checks need each rule.
-        package var ignoredRule: HealingRule?
-        package var ignoredGuardRule: GuardRule?
 
         package init(node: Int32) { self.node = node }
+
+        package func isWritten(_ repair: Repair) -> Bool { writes || repair.isOrdered }
     }
 
     private(set) var ledger: Ledger
     private(set) var evidence: Evidence
     private var agenda = Agenda()
     private var reconciler: Reconciler?
-    private var holdings = Holdings()
     private var triggers = RepairTriggers()
     private var writer = RepairWriter()
-    private var removals = OwnRemovals()
     private var watches = SilentChanges()
     private var aorValues = AoRValues()
     private var contests = TagContests()
@@ -68,8 +65,8 @@ package struct Healer: Sendable {
     package var unreadSources: [Int32] { sources.filter { evidence.peers[$0]?.isRead(at: uptime) != true } }
     /// A node whose server is known to run.
     package var runningNode: Int32? { evidence.own.isListening ? evidence.node : evidence.firstPage { _, _ in true } }
-    /// A node whose agent writes no repairs.
-    package var reportingPeer: Int32? { evidence.firstPage { $1.testimony?.writes == false } }
+    /// A node whose agent would not write an order.
+    package var reportingPeer: Int32? { evidence.firstPage { !$1.testimony.writes && !$1.testimony.obeys } }
     /// Whether the agents of all other nodes have given their logs at some time.
     package var knowsAllPeers: Bool { evidence.peers.knewAll }
     /// Whether the connection of a peer can deliver old packets at any moment.
@@ -98,7 +95,7 @@ package struct Healer: Sendable {
     /// The longest time until the next calls of ``tick(links:serverStart:at:)`` and ``repairs(limit:at:)``.
     package var longestPause: Duration {
         if awaitsDialogs || expectsLatePackets { return .milliseconds(25) }
-        let hasWork = needsRecentPages || triggers.hasTimers || removals.isWaiting
+        let hasWork = needsRecentPages || triggers.hasTimers
         return hasWork || !agenda.queue.urgent.isEmpty ? .milliseconds(100) : .seconds(1)
     }
 
@@ -116,7 +113,7 @@ package struct Healer: Sendable {
         guard evidence.clock.advance(to: now) else { return }
         reconciler = nil
         watches.forget()
-        holdings.forget()
+        agenda.holdings.forget()
         agenda.snapshots.request([.gateway, .cache], for: .logGap, at: evidence.now)
     }
 
@@ -137,8 +134,6 @@ package struct Healer: Sendable {
             pages.announcement.note(update, in: packet, evidence.packets, floods: !evidence.peers.areMany)
         } else if let tag = packets.tag(announcedBy: packet) {
             evidence.tags.noteAnnouncement(of: tag, at: uptime)
-        } else if let group = packets.group(removedBy: packet) {
-            removals.noteRemoval(of: group, at: evidence.now)
         } else if let version = packets.dialog(amendedBy: packet, among: { ownDialogs(in: $0) }) {
             log(version, isWhole: false)
         } else {
@@ -160,30 +155,21 @@ package struct Healer: Sendable {
     private mutating func log(_ version: RecordVersion, isWhole: Bool) {
         guard accepts(version) else { return }
         let id = ids.id(of: version.key)
-        holdings.noteChange(of: id, to: showsPresentState(version) ? version : nil, at: uptime)
+        agenda.holdings.noteChange(of: id, to: showsPresentState(version) ? version : nil, at: uptime)
         let known = ledger.outline(of: id)
         let sent = evidence.clock.sendingTime(of: version)
         var entry = LedgerEntry(version, origin: evidence.node, time: sent.lowerBound)
         if let known, known.origin == evidence.node { entry.time = max(entry.time, known.time + 1) }
-        // The time of a packet that has waited is a guess. It must keep the order in which the server changed a phone.
-        for twin in evidence.clock.isPaused && version.kind == .contact ? ledger.twins(of: version) : []
-        where twin.origin == evidence.node && !twin.isFound && twin.time >= entry.time {
-            entry.time = twin.latestTime + 1
-        }
         entry.slack = sent.count > 1 ? max(sent.upperBound - entry.time, 1) : 0
         entry.isFound = version.packet.count > LedgerEntry.packetLimit || !isWhole && known?.isFound == true
-        if version.isRemoval {
-            guard let judged = removals.entry(for: entry, ledger, evidence) else { return }
-            entry = judged
-        }
+        if version.isRemoval { entry = PingTimeouts.entry(for: entry, ledger, evidence) }
         switch version.kind {
-        case .contact: TwinRules.judge(&entry, after: known, &ledger, &evidence)
+        case .contact: entry.overruledAt = ContactPolicy.replacesTwins(entry, after: known, evidence) ? entry.time : 0
         case .gateway: watches.gateways.judge(&entry, as: id)
         case .cache: watches.cache.note(entry, ledger, isDisturbed: evidence.disturbance != nil)
         // The sync may already have dropped a call whose packet has waited.
         case .dialog: if known == nil, awaitsDialogs, !evidence.clock.isPaused { agenda.queue.urgent.append(id) }
         }
-        if entry.isOnTrial { agenda.snapshots.request([.contact], for: .conflict, at: evidence.now) }
         RepairTriggers.merge(entry, &ledger, evidence, &agenda)
     }
 
@@ -202,7 +188,7 @@ package struct Healer: Sendable {
         evidence.tags.noteGap(at: uptime)
         pages.announcement.forget()
         watches.forget()
-        holdings.forget()
+        agenda.holdings.forget()
         reconciler = nil
     }
 
@@ -217,7 +203,10 @@ package struct Healer: Sendable {
     /// Notes that the agent ends while its server works on.
     package mutating func noteExit() { evidence.gaps.merge(evidence.own.noteBlindGap(evidence.clock)) }
 
-    package mutating func note(_ traits: ServerTraits) { evidence.traits = traits }
+    package mutating func note(_ traits: ServerTraits) {
+        evidence.traits = traits
+        evidence.notePresent()
+    }
 
     /// Notes whether the server may belong to a federation. Otherwise its member gets all changes of contacts (UL-23).
     package mutating func note(mayBeFederated: Bool) {
@@ -290,14 +279,13 @@ package struct Healer: Sendable {
         advance(to: now)
         if serverStart != evidence.own.serverStart || upkeep.isFull { noteGap() }
         if let serverStart, !upkeep.isFull { listen(to: serverStart) }
-        let mistakes = removals.mistakes
-        removals.tick(&ledger, evidence, &agenda)
-        if evidence.peers.note(links, evidence.clock) || removals.mistakes != mistakes { noteDisturbance() }
+        if evidence.peers.note(links, evidence.clock) { noteDisturbance() }
+        evidence.notePresent()
         evidence.peers.updateHeardLogs(own: evidence.node, isLarge: isLarge, at: uptime)
         triggers.tick(ledger, evidence, &agenda.queue)
         watches.gateways.tick(evidence, &agenda.snapshots)
         reconcile()
-        holdings.sweep(at: uptime)
+        agenda.holdings.sweep(at: uptime)
         if !upkeep.sweep(&ledger, evidence) { forgetAll() }
     }
 
@@ -320,7 +308,7 @@ package struct Healer: Sendable {
     private mutating func noteDisturbance() {
         let now = evidence.now
         evidence.disturbance = min(evidence.disturbance?.lowerBound ?? now, max(now - Periods.transit, 0))...now
-        holdings.expectQuestions(at: uptime)
+        agenda.holdings.expectQuestions(at: uptime)
         agenda.snapshots.request(for: .link, at: now)
         agenda.snapshots.requestSettled(for: .link, after: now)
     }
@@ -347,7 +335,7 @@ package struct Healer: Sendable {
     /// The kinds that must be read for a guard. That waits for no comparison, which may itself wait for a guard.
     private var claimedKinds: [Kind] {
         guard evidence.own.isListening, !evidence.clock.isPaused else { return [] }
-        return holdings.needed.filter { kinds.contains($0) && evidence.syncs[$0] == .complete }
+        return agenda.holdings.needed.filter { kinds.contains($0) && evidence.syncs[$0] == .complete }
     }
 
     private var readableKinds: [Kind] {
@@ -368,14 +356,14 @@ package struct Healer: Sendable {
         }
         let due = kinds.filter { compared.contains($0) || claimed.contains($0) }
         if !compared.isEmpty { reconciler = Reconciler(reading: compared, evidence.clock) }
-        if !due.isEmpty { holdings.beginReading(of: due, at: uptime) }
+        if !due.isEmpty { agenda.holdings.beginReading(of: due, at: uptime) }
         return due
     }
 
     /// - Parameter records: nil if the snapshot has failed.
     package mutating func endReading(_ records: ServerRecords?, at now: Instant) {
         advance(to: now)
-        holdings.endReading(records, at: uptime)
+        agenda.holdings.endReading(records, at: uptime)
         guard reconciler?.isReading == true else { return }
         if let records { reconciler?.take(records, at: evidence.clock.uptime) } else { reconciler = nil }
     }
@@ -405,7 +393,7 @@ package struct Healer: Sendable {
         request.cluster = packets.routing.cluster
         request.now = evidence.now
         request.wait = needsRecentPages ? 0 : LedgerRequest.longestWait
-        if agenda.inquiry.isOpen { request.claims = AskedClaim.bytes(of: agenda.inquiry.questions(to: node)) }
+        request.claims = AskedClaim.bytes(of: agenda.inquiry.questions(to: node))
         return request
     }
 
@@ -415,23 +403,22 @@ package struct Healer: Sendable {
         if evidence.peers[request.reader] != nil { followClock(request.now) }
         var answers: [Int32: Bool] = [:]
         for asked in evidence.own.isListening ? AskedClaim.list(in: request.claims) : [] {
-            answers[asked.number] = holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock)?.isTrue
+            answers[asked.number] = agenda.holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock)
         }
         var page = pages.page(for: request, answers: answers, ledger, evidence)
         page.isStopped = !writer.stopped.isEmpty
-        page.link.breaks &+= removals.mistakes
         return page
     }
 
     /// Takes the answer to ``request(to:)``.
-    /// - Returns: the packets to pass to the own server as they are.
-    package mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Instant, at now: Instant) -> [[UInt8]] {
+    /// - Returns: the announcements and counts of the peer, for the own server.
+    package mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Instant, at now: Instant) -> [ServerWrite] {
         advance(to: now)
         // A page that has waited is as recent as the answer to a later request.
         let askedAt = min(Uptime(askedAt) + Int64(page.waited), max(uptime, Uptime(askedAt)))
         guard let former = evidence.peers[node].map(\.page), !upkeep.isFull else { return [] }
-        guard RecordPackets.canHeal(page.release) else {
-            noteFailure(.otherRelease(page.release), of: node)
+        guard RecordPackets.canHeal(page.release), page.testimony.answers else {
+            noteFailure(RecordPackets.canHeal(page.release) ? .earlierAgent : .otherRelease(page.release), of: node)
             return []
         }
         guard let entries = LedgerEntry.list(in: page.entries, packets), !entries.contains(where: \.isFound) else {
@@ -440,27 +427,22 @@ package struct Healer: Sendable {
         }
         followClock(page.now)
         evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: askedAt, evidence.clock))
+        for period in page.testimony.disabled { evidence.disabledLinks.add(period, for: node) }
+        evidence.notePresent()
         if let former, former.link != page.link { noteDisturbance() }
         agenda.takeAnswers(in: page, of: node, at: askedAt)
-        if !Set(page.tags).isSubset(of: former?.tags ?? []) {
-            agenda.snapshots.request([.dialog], for: .takeover, at: evidence.now)
-        }
         for entry in entries where accepts(entry.version) {
-            // An agent without testimony logs timeouts like other removals.
-            let isUnjudged =
-                page.testimony == nil && entry.version.isRemoval
-                && evidence.wasCutOff(since: entry.time - Periods.probingRound)
-            guard let entry = isUnjudged ? OwnRemovals.doubted(entry, ledger, evidence) : entry else { continue }
             triggers.take(entry, from: node, &ledger, &evidence, &watches.cache, &agenda)
         }
         if let former, former.run == page.run, former.link.drains != page.link.drains {
             triggers.noteLatePackets(ledger, evidence, &agenda.queue)
         }
-        guard evidence.settings.writes, evidence.peers[node]?.hasDisabledLink(at: uptime) != true else { return [] }
+        guard evidence.settings.writes, !evidence.disabledLinks.now.contains(node) else { return [] }
         // Counts that have waited would replace newer ones.
         let isFresh = uptime - askedAt < LedgerEntry.tolerance
-        return page.announcements.filter { packets.update(in: $0, by: node) != nil }
-            + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
+        let announcements = page.announcements.filter { packets.update(in: $0, by: node) != nil }
+        let counts = isFresh ? page.counts.map { packets.packet(passingCounts: $0, of: node) } : []
+        return [packets.write(.capabilities, announcements), packets.write(.counts, counts)]
     }
 
     package mutating func noteFailure(_ reason: LogFailure, of node: Int32) {
@@ -492,15 +474,11 @@ package struct Healer: Sendable {
             guard let chunks = evidence.syncs.takeDoubled(kind, at: uptime) else { continue }
             written.append(packets.repair(completing: kind, chunks: chunks))
         }
-        agenda.reviewQuestions(present, at: uptime) { [ids, evidence] asked in
-            holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock).map {
-                Answer(isTrue: $0.isTrue, tag: $0.record.flatMap(evidence.packets.call)?.tag)
-            }
-        }
+        agenda.reviewQuestions(present, ids, evidence.clock)
         guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime),
             !evidence.peers.hasOverduePage(at: uptime)
         else { return written }
-        written += contests.repairs(evidence).filter { !present.hasDisabledLink(to: $0.origin ?? 0) }
+        written += contests.repairs(evidence).filter { !evidence.disabledLinks.now.contains($0.origin ?? 0) }
         // A server that counts as synced becomes a donor, so it must have got all records that it can get.
         for kind in kinds where evidence.syncs.unfinished[kind] != nil && agenda.queue.hasRestored(kind) {
             written.append(
@@ -512,8 +490,8 @@ package struct Healer: Sendable {
             else { break }
             let repairs = writer.repairs(id, item, present, &ledger, evidence, &agenda)
             written += repairs.map(\.repair)
-            guard evidence.settings.writes, !repairs.isEmpty else { continue }
-            for (id, _) in repairs { holdings.noteChange(of: id, to: nil, at: uptime) }
+            guard repairs.contains(where: { evidence.settings.isWritten($0.repair) }) else { continue }
+            for (id, _) in repairs { agenda.holdings.noteChange(of: id, to: nil, at: uptime) }
             evidence.syncs.noteRepair(of: item.kind)
             if !item.reason.bringsNews { pages.correctedAt = evidence.now }
             if item.kind == .gateway, let state = ledger[id]?.version.gatewayState {
@@ -537,11 +515,14 @@ package struct Healer: Sendable {
         return found
     }
 
-    /// Returns the records that have certainly ended, and that the own server keeps because it serves them (AG-29).
+    /// Returns the records that have ended at a server which served them, and that the guard leaves on the own one (AG-29).
     package func leftovers(limit: Int) -> [Repair.Subject] {
-        let kept = agenda.queue.held.lazy.compactMap { [ledger] in $1.restraint == .serving ? ledger[$0] : nil }
-        let ended = kept.filter { [evidence] in $0.state == .removed && evidence.wasServedByOrigin($0) }
-        return ended.prefix(limit).map { packets.subject(of: $0.version) }
+        let kept = agenda.queue.held.lazy.compactMap { [ledger, evidence] id, hold -> LedgerEntry? in
+            let entry = ledger[id].flatMap { $0.state == .removed ? $0 : nil }
+            let wasServed = hold.restraint == .serving && entry.map(evidence.wasServedByOrigin) == true
+            return wasServed || hold.restraint == .laterRefresh || hold.restraint == .untagged ? entry : nil
+        }
+        return kept.prefix(limit).map { packets.subject(of: $0.version) }
     }
 
     // MARK: The operator
@@ -565,6 +546,12 @@ package struct Healer: Sendable {
         advance(to: now)
         if runningNode == nil { evidence.gaps.merge(LogGaps(blind: evidence.now + 1)) }
         return runningNode
+    }
+
+    /// Returns the choice of the servers that serve at present.
+    /// - Parameter equalAt: the Unix time at which the servers were equal; nil if that is unknown.
+    package func servingChoice(equalAt: Int64?) -> ServingChoice {
+        ServingChoice(present: Present(evidence), format: packets, equalAt: equalAt)
     }
 
     /// Drops the records of a plan that have changed since its snapshots began. With `applies`, it logs the others for all agents.

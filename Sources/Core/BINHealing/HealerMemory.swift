@@ -21,6 +21,7 @@ package struct HealerMemory: Hashable, Sendable {
     /// The time from which the clock may be behind, because no peer has shown the common one; nil after one has.
     private var aloneSince: ClusterTime?
     private var registrar = RegistrarHabits()
+    private var disabledLinks = DisabledLinks()
 
     package init() {}
 
@@ -39,13 +40,14 @@ package struct HealerMemory: Hashable, Sendable {
         disturbedSince = evidence.disturbance?.lowerBound
         knewAllPeers = evidence.peers.knewAll
         self.stopped = stopped
+        disabledLinks = evidence.disabledLinks
+        disabledLinks.now = []
         aloneSince = evidence.clock.provisionalSince
         for (node, peer) in evidence.peers.all {
             if peer.reachedUntil <= contactsCheckedAt { absentPeers.insert(node) }
             if peer.page != nil { aloneSince = nil }
         }
         registrar.sendsContacts = evidence.registrar.sendsContacts
-        registrar.keepsTwins = evidence.registrar.keepsTwins
         registrar.hasBeenRead = evidence.registrar.hasBeenRead && !isPartial
     }
 
@@ -59,6 +61,7 @@ package struct HealerMemory: Hashable, Sendable {
         evidence.peers = PeerLogs(self)
         evidence.gaps = LogGaps(latest: start, blind: min(anyBlindUntil, start))
         evidence.registrar = registrar
+        evidence.disabledLinks = disabledLinks
         evidence.disturbance = disturbedSince.map { $0...$0 }
         evidence.checks[.contact, default: SnapshotCheck()].time = min(contactsCheckedAt, latestClock)
         evidence.checks[.dialog, default: SnapshotCheck()].time = min(dialogsCheckedAt, latestClock)
@@ -80,8 +83,10 @@ package struct HealerMemory: Hashable, Sendable {
         values["disturbed-since"] = disturbedSince.map { "\($0)" }
         values["alone-since"] = aloneSince.map { "\($0)" }
         values["absent-peers"] = absentPeers.sorted().map { "\($0)" }.joined(separator: " ")
-        // Earlier versions refuse a file without this value.
+        values["disabled-links"] = disabledLinks.periods.isEmpty ? nil : disabledLinks.text
+        // Earlier versions refuse a file without these values.
         values["restoring"] = "false"
+        values["keeps-twins"] = "false"
         return values
     }
 
@@ -103,6 +108,8 @@ package struct HealerMemory: Hashable, Sendable {
             guard let value = values[name].map({ Int64($0) }) ?? self[keyPath: number] else { return nil }
             self[keyPath: number] = value
         }
+        guard let disabled = DisabledLinks(text: values["disabled-links"] ?? "") else { return nil }
+        disabledLinks = disabled
         stopped = Self.stops.filter { values[$1] == "true" }.map(\.0)
         serverStart = values["server-start"]
         disturbedSince = values["disturbed-since"].flatMap { Int64($0) }
@@ -129,7 +136,7 @@ package struct HealerMemory: Hashable, Sendable {
     private static var flags: [String: WritableKeyPath<Self, Bool>] {
         [
             "hears-contacts": \.registrar.sendsContacts, "knew-all-peers": \.knewAllPeers,
-            "keeps-twins": \.registrar.keepsTwins, "read-server": \.registrar.hasBeenRead,
+            "read-server": \.registrar.hasBeenRead,
         ]
     }
 

@@ -12,7 +12,7 @@ package struct HealingStatus: Sendable {
                 self = .full
             } else if !evidence.own.isListening {
                 self = .deaf
-            } else if evidence.follows(.restraintInDoubt), let node = evidence.unheardPeer {
+            } else if let node = evidence.unheardPeer {
                 self = .unloggedPeer(node, cause: evidence.peers[node]?.failure ?? .unanswered)
             } else {
                 return nil

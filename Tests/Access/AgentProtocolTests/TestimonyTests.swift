@@ -16,20 +16,21 @@ import Testing
         check.needed = 4
         check.lacks = [2: 1...3]
         var page = LedgerPage(release: Release(3, 6, 8))
-        page.testimony = Testimony()
-        page.testimony?.gaps = LogGaps(latest: 4, blind: 2)
-        page.testimony?.checks = [.dialog: check]
-        page.testimony?.tenures = ["vip": 6...7]
-        page.testimony?.hasAddresses = false
-        page.testimony?.outage = 8...9
-        page.testimony?.answers = true
+        page.testimony.gaps = LogGaps(latest: 4, blind: 2)
+        page.testimony.checks = [.dialog: check]
+        page.testimony.tenures = ["vip": 6...7]
+        page.testimony.hasAddresses = false
+        page.testimony.outage = 8...9
+        page.testimony.answers = true
+        page.testimony.obeys = true
+        page.testimony.disabled = [1...2, 4...6]
         page.answers = [7: true, 8: false]
         page.link.isDisabled = true
         var request = LedgerRequest(reader: 2)
         request.claims = [1, 10, 3]
         #expect(try sent(.askLedger(request)) == .askLedger(request))
         #expect(try sent(.ledger(page)) == .ledger(page))
-        page.testimony?.serverAge = .max
+        page.testimony.serverAge = .max
         #expect(throws: AgentFault.malformed) { try sent(.ledger(page)) }
     }
 

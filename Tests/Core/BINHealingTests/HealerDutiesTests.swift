@@ -37,7 +37,7 @@ import Testing
                 == (packet == "lost" ? ["release vip 2 1"] : []))
     }
 
-    @Test func `records heal while the servers give no snapshots of their calls`() {
+    @Test func `phones heal while the servers give no snapshots of their calls`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
         pair.change(at: 0) { $0.invite(ModelCall("kept")) }
@@ -50,7 +50,7 @@ import Testing
         pair.run(20)
         pair.link(true)
         pair.run(6)
-        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.calls[1] == ["kept", "new"])
+        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.calls[1] == ["kept"])
         #expect(pair.agents.allSatisfy { $0?.isSettled == false })
         for index in 0...1 { pair.agents[index]?.note(.complete, of: .dialog) }
         pair.run(8)
@@ -163,19 +163,5 @@ import Testing
         pair.starts[0] = "b"
         pair.run(5)
         #expect(pair.repairs.count == count)
-    }
-
-    @Test func `a phone that all servers have lost with its address of record is reported, and not written`() {
-        var pair = Pair()
-        var second = Pair.contact("alice", callID: "d")
-        second.uri = "sip:alice@192.0.2.2"
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.serversAreLinked = false
-        pair.register(second, at: 1)
-        pair.serversAreLinked = true
-        pair.run(5)
-        pair.remove("alice", at: 0)
-        pair.run(5)
-        #expect(pair.phones == [[], []] && pair.restraints == [[.contradicted], [.contradicted]])
     }
 }

@@ -30,7 +30,7 @@ import Testing
         pair.run(2)
         pair.link(true)
         pair.run(10)
-        #expect(isRestored && pair.repairs.isEmpty && pair.restraints == [[.contradicted], [.contradicted]])
+        #expect(isRestored && pair.repairs.isEmpty && pair.restraints == [[.laterRefresh], [.laterRefresh]])
     }
 
     @Test func `a call and a phone that end during a split while their agent is down do not return`() {

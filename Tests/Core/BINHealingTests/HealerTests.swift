@@ -92,7 +92,6 @@ import Testing
         for user in ["alice", "bob", "carol"] { pair.register(Pair.contact(user), at: 0) }
         pair.run(3)
         pair.link(false)
-        pair.register(Pair.contact("alice", cseq: 2), at: 0)
         pair.remove("bob", at: 0)
         pair.register(Pair.contact("carol", callID: "first"), at: 0)
         pair.run(3)
@@ -118,8 +117,9 @@ import Testing
 
     @Test func `two calls with one id both survive, and the right one ends`() {
         var pair = Pair()
+        for index in 0...1 { pair.servers[index].tags = ["tag\(index)"] }
         pair.link(false)
-        for index in 0...1 { pair.change(at: index) { $0.invite(ModelCall("call\(index)")) } }
+        for index in 0...1 { pair.change(at: index) { $0.invite(ModelCall("call\(index)", tag: "tag\(index)")) } }
         pair.run(5)
         pair.link(true)
         pair.run(8)

@@ -33,9 +33,9 @@ import Testing
         #expect(pair.phones[1] == [] && pair.agents[1]?.status.doubt == .unknownFlags)
         let probe = try #require(pair.agents[1]?.flagProbe)
         var server = ModelServer(2, release: ModelServer.oldRelease)
-        server.apply(probe.insert)
+        for packet in probe.insert.packets { server.apply(packet) }
         #expect(server.contacts.map(\.branchFlags.bits) == [-1])
-        server.apply(probe.removal)
+        for packet in probe.removal.packets { server.apply(packet) }
         #expect(server.contacts.isEmpty)
         pair.agents[1]?.note(flags: ["PING", "NAT"])
         pair.run(2)
@@ -92,20 +92,12 @@ import Testing
         #expect(pair.phones[1] == ["alice c 1"])
     }
 
-    @Test func `an agent of an earlier version gets only the entries that it can read`() throws {
-        var pair = Pair(second: ModelServer.oldRelease) { $0.kinds.append(.cache) }
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.register(Pair.contact("bob"), at: 1)
-        pair.change(at: 0) { $0.set(key: "k", to: "v") }
-        pair.run(2)
-        var request = pair.agent(1).request(to: 1)
-        var counts: [Int?] = []
-        for cluster in [1, nil] as [Int32?] {
-            request.cluster = cluster
-            let (now, packets) = (pair.now, Pair.packets)
-            let page = pair.agents[0]?.page(for: request, at: now)
-            counts.append(page.flatMap { LedgerEntry.list(in: $0.entries, packets) }?.count)
-        }
-        #expect(counts == [3, 1])
+    @Test func `the log of an agent before 1.0.0 is refused with its cause`() {
+        var pair = Pair()
+        pair.agentsAreLinked = false
+        pair.run(4)
+        let now = pair.now
+        _ = pair.agents[0]?.take(LedgerPage(release: ModelServer.release), of: 2, askedAt: now, at: now)
+        #expect(pair.agents[0]?.status.obstacle == .unloggedPeer(2, cause: .earlierAgent))
     }
 }

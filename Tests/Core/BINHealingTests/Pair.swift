@@ -23,8 +23,6 @@ struct Pair {
     var isLinkDisabled = false
     /// The number of times that the connections of the servers have delivered late packets.
     var drains: Int32 = 0
-    /// False for pages as earlier versions send them.
-    var sendsTestimony = true
     var givesSyncs = true
     /// Whether the servers take repairs.
     var takesRepairs = true
@@ -41,7 +39,7 @@ struct Pair {
 
     /// - Parameter configure: changes the settings of each agent.
     init(
-        writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope? = .contacts,
+        writes: Bool = true, keepsTwins: Bool? = false, slice: Int? = nil, restore: RestoreScope? = .contacts,
         second: Release = ModelServer.release, configure: @escaping (inout Healer.Settings) -> Void = { _ in }
     ) {
         self.configure = configure
@@ -51,6 +49,7 @@ struct Pair {
         settings.slice = slice ?? settings.slice
         for index in 0...1 {
             traits[index].keepsTwins = keepsTwins
+            traits[index].registrar = .plain
             traits[index].loadsContacts = false
             traits[index].hasAddresses = true
             traits[index].pingedContacts = .flagged("REMOVE")
@@ -92,6 +91,11 @@ struct Pair {
         return contact
     }
 
+    /// Returns the packet of a call whose first variable has a type that no release knows.
+    static func withUnknownType(_ packet: [UInt8]) -> [UInt8] {
+        packet.replacing(Array("#1#".utf8), with: Array("#7#".utf8), maxReplacements: 1)
+    }
+
     /// The contacts of each server, such as `alice c 1`.
     var phones: [[String]] { servers.map { $0.contacts.map { "\($0.aor.name) \($0.callID) \($0.cseq)" }.sorted() } }
 
@@ -128,16 +132,17 @@ struct Pair {
                 agent.note(traits[index])
                 agent.note(tags: servers[index].tags, among: Set(servers.flatMap(\.tags)))
                 agent.note(.complete, of: .cache)
-                if agentsAreLinked, var page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
-                    if !sendsTestimony { page.testimony = nil }
-                    passed += agent.take(page, of: other, askedAt: now, at: now)
+                if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
+                    passed += agent.take(page, of: other, askedAt: now, at: now).flatMap(\.packets)
                 }
                 if givesSyncs, !schedulers[index].serve(&agent, from: servers[index], at: now).isEmpty {
                     snapshots += 1
                 }
                 for repair in agent.repairs(limit: 200, at: now) {
                     repairs.append(repair)
-                    if settings.writes, takesRepairs { for packet in repair.packets { servers[index].apply(packet) } }
+                    if settings.isWritten(repair), takesRepairs {
+                        for packet in repair.packets { servers[index].apply(packet) }
+                    }
                 }
                 agents[index] = agent
             }

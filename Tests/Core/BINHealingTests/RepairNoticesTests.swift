@@ -17,7 +17,7 @@ import Testing
 
     /// Returns the reader, the server and the capability of each notice that is due.
     private mutating func told(at milliseconds: Int64) throws -> [String] {
-        try notices.take(for: [7, 8], at: time(milliseconds)).map { packet in
+        try notices.take(for: [7, 8], at: time(milliseconds)).flatMap(\.packets).map { packet in
             let bytes = packet.span.bytes
             let opened = try OpenedPacket(bytes, PacketHeader(datagram: bytes, framing: .v2_3))
             let layout = ReplicationLayouts(Pair.packets.release).sync ?? .a

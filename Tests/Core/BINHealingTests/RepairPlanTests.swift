@@ -13,7 +13,7 @@ import Testing
 
     /// Returns the contacts of two servers after their repairs, and the doubts.
     private func repair(_ contacts: [[Contact]], split: Int64? = nil, start: Int64? = 0) throws
-        -> (phones: [[String]], doubts: [RepairPlan.Doubt])
+        -> (phones: [[String]], doubts: [RepairPlan.Reason])
     {
         var pair = Pair()
         for (index, contacts) in contacts.enumerated() {
@@ -21,11 +21,14 @@ import Testing
         }
         let plan = try plan(pair, split: split, start: start)
         write(plan.repairs, to: &pair)
-        return (pair.phones, plan.undecided.map(\.doubt))
+        return (pair.phones, plan.undecided.map(\.reason))
     }
 
     /// - Parameter extra: further records of the second server.
-    private func plan(_ pair: Pair, extra: [[UInt8]] = [], split: Int64?, start: Int64? = 0) throws -> RepairPlan {
+    private func plan(
+        _ pair: Pair, extra: [[UInt8]] = [], split: Int64?, start: Int64? = 0,
+        change: (inout RepairPlan.Server) -> Void = { _ in }
+    ) throws -> RepairPlan {
         let servers = try pair.servers.indices.map { index in
             let routing = Routing(cluster: 1, source: 9, destination: Int32(index + 1))
             var server = RepairPlan.Server(try #require(RecordPackets(ModelServer.release, routing: routing)))
@@ -35,6 +38,9 @@ import Testing
                     server.packets.version(in:))
             (server.earlier, server.start) = (server.records, start)
             server.activeTags = ["tag\(index + 1)"]
+            server.addresses = [IPAddress(ipv4: UInt32(index + 1))]
+            server.traits = pair.traits[index]
+            change(&server)
             return server
         }
         return RepairPlan(servers, split: split, at: pair.now)
@@ -69,7 +75,7 @@ import Testing
         let packet = try #require(call.packet(in: .l, texts: texts.bytes, routing: Pair.packets.routing))
         let plan = try plan(Pair(), extra: [packet], split: 10)
         #expect(plan.repairs.map { "\($0.node) \($0.repair.action)" } == Array(repeating: "2 remove", count: 1 - left))
-        #expect(plan.undecided.map(\.doubt) == Array(repeating: .endedOrElsewhere, count: left))
+        #expect(plan.undecided.map(\.reason) == Array(repeating: .doubt(.endedOrElsewhere), count: left))
     }
 
     @Test func `the higher CSeq wins, and between Call-IDs the later time`() throws {
@@ -82,7 +88,7 @@ import Testing
 
     @Test func `a phone on one server is decided only by the start of the split`() throws {
         let contacts = [[contact("left", at: 5), contact("new", at: 15)], []]
-        #expect(try repair(contacts).doubts == [.newOrRemoved, .newOrRemoved])
+        #expect(try repair(contacts).doubts == [.doubt(.newOrRemoved), .doubt(.newOrRemoved)])
         #expect(try repair(contacts).phones == [["left c 1", "new c 1"], []])
         #expect(try repair(contacts, split: 10).phones == [["new c 1"], ["new c 1"]])
     }
@@ -90,6 +96,43 @@ import Testing
     @Test(arguments: [(Int64?.none, RepairPlan.Doubt.unknownStart), (7, .restarted)])
     func `nothing is removed that a restart explains`(start: Int64?, doubt: RepairPlan.Doubt) throws {
         let result = try repair([[contact("alice", at: 5)], []], split: 10, start: start)
-        #expect(result.phones == [["alice c 1"], []] && result.doubts == [doubt])
+        #expect(result.phones == [["alice c 1"], []] && result.doubts == [.doubt(doubt)])
+    }
+
+    @Test(arguments: [
+        ("only tag", Restraint.serving), ("floating address", .serving), ("unknown addresses", .serving),
+        ("disabled link", .disabledLink),
+    ])
+    func `the guard keeps a phone that the plan would remove`(fact: String, restraint: Restraint) throws {
+        var pair = Pair()
+        _ = pair.servers[0].register(contact("alice", at: 5))
+        let plan = try plan(pair, split: 10) { server in
+            if fact == "only tag" { server.activeTags = server.node == 1 ? ["vip"] : [] }
+            if fact == "floating address" { server.addresses = [IPAddress(ipv4: 100)] }
+            if fact == "unknown addresses" { server.addresses = nil }
+            if fact == "disabled link" { server.disabledPeers = [1] }
+        }
+        #expect(plan.repairs.isEmpty && plan.undecided.map(\.reason) == [.restraint(restraint)])
+    }
+
+    @Test func `beside a limit, an active server gets only one contact of a user`() throws {
+        var pair = Pair()
+        for name in ["first", "second"] {
+            var contact = contact("alice", callID: name, at: 15)
+            contact.uri = "sip:\(name)@192.0.2.1"
+            _ = pair.servers[0].register(contact)
+        }
+        let plan = try plan(pair, split: 10) { $0.traits.registrar = .limited }
+        #expect(plan.repairs.count == 1 && plan.undecided.map(\.reason) == [.restraint(.contactLimit)])
+    }
+
+    @Test func `a call that cannot be read is not called equal`() throws {
+        var server = ModelServer(2)
+        let packets = server.invite(ModelCall("call", tag: "tag1")).map(Pair.withUnknownType)
+        let plan = try plan(Pair(), split: 10) { server in
+            server.records = packets.compactMap(server.packets.version)
+            server.earlier = server.records
+        }
+        #expect(plan.repairs.isEmpty && plan.undecided.map(\.reason) == [.restraint(.unreadable)])
     }
 }

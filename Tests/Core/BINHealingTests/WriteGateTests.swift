@@ -4,7 +4,7 @@ import BINSimulation
 import BINWire
 import Testing
 
-/// The five rules in a pair whose first server has the sharing tag.
+/// The proposals of the healer in a pair whose first server has the sharing tag.
 @Suite struct WriteGateTests {
     private var pair = Pair()
 
@@ -23,10 +23,9 @@ import Testing
 
     // MARK: Timeouts
 
-    @Test(arguments: [true, false], [true, false])
-    mutating func `a cut-off server ends a pinged call only while the tag stays`(moves: Bool, isNew: Bool) {
+    @Test(arguments: [true, false])
+    mutating func `a cut-off server ends a pinged call only while the tag stays`(moves: Bool) {
         let call = call("pinged", isPinged: true)
-        pair.sendsTestimony = isNew || !moves
         pair.change(at: 0) { $0.invite(call) }
         pair.partition {
             if moves { $0.servers[1].tags = ["vip"] }
@@ -34,27 +33,15 @@ import Testing
             $0.change(at: 0) { $0.end($0.dialogs[0]) }
             if moves { $0.servers[0].tags = [] }
         }
-        #expect(pair.calls[1] == (moves ? ["pinged"] : []) && pair.restraints[1] == (moves ? [.timeout] : []))
+        #expect(pair.calls[1] == (moves ? ["pinged"] : []) && pair.restraints[1] == (moves ? [.serving] : []))
     }
 
-    @Test(arguments: [true, false])
-    mutating func `after a gap, only a host without the address loses a pinged call`(hasAddress: Bool) {
-        let call = call("pinged", isPinged: true)
-        pair.traits[1].hasAddresses = hasAddress
-        pair.change(at: 0) { $0.invite(call) }
-        pair.partition {
-            $0.change(at: 0) { $0.end($0.dialogs[0]) }
-            _ = $0.restartAgent(1) { $0.run(2) }
-        }
-        #expect(pair.calls[1] == (hasAddress ? ["pinged"] : []))
-    }
-
-    @Test(arguments: [("REMOVE", false, true), ("REMOVE", true, false), ("NAT", false, false)])
-    mutating func `a phone stays if missing pings can explain its removal`(flag: String, withAoR: Bool, stays: Bool) {
+    @Test(arguments: [("REMOVE", true), ("NAT", false)])
+    mutating func `a phone stays if missing pings can explain its removal`(flag: String, stays: Bool) {
         var contact = Pair.contact("alice")
         contact.branchFlags = BranchFlags(names: [flag])
         pair.register(contact, at: 0)
-        pair.partition { $0.change(at: 0) { $0.remove($0.contacts[0], withAoR: withAoR) } }
+        pair.partition { $0.change(at: 0) { $0.remove($0.contacts[0], withAoR: false) } }
         #expect(pair.phones == [[], stays ? ["alice c 1"] : []])
     }
 
@@ -134,6 +121,45 @@ import Testing
         }
     }
 
+    @Test mutating func `an agent that only reports writes an order`() throws {
+        pair = Pair(writes: false)
+        _ = pair.servers[0].register(Pair.contact("alice"))
+        let agent = try #require(pair.agents[0])
+        let records = pair.servers.compactMap { $0.snapshot(of: [.contact], for: agent) }
+        let now = pair.now
+        var plan = OperatorPlan(following: 1, records[0], since: now)
+        plan.compare(records[1], of: 2) { _ in true }
+        pair.agents[0]?.review(&plan, applies: true, at: now)
+        pair.run(5)
+        #expect(pair.phones[1] == ["alice c 1"] && pair.agents[0]?.reportingPeer == nil)
+    }
+
+    @Test(
+        arguments: [([["a"], []], true), ([["a"], ["b"]], true), ([["a"], ["b"]], false)] as [([Set<String>], Bool)])
+    mutating func `an order can let each record follow the server that serves it`(tags: [Set<String>], wereEqual: Bool)
+        throws
+    {
+        for index in 0...1 { pair.servers[index].tags = tags[index] }
+        pair.run(5)
+        let equalAt = pair.now.unixSeconds
+        for (index, user, time) in [(0, "new", equalAt + 1), (1, "left", equalAt - 60)] {
+            var contact = Pair.contact(user)
+            contact.lastModified = UInt64(time)
+            _ = pair.servers[index].register(contact)
+            _ = pair.servers[index].invite(ModelCall(user, tag: "a"), bucket: Int32(index))
+        }
+        let agent = try #require(pair.agents[0])
+        let records = pair.servers.compactMap { $0.snapshot(of: Healer.Kind.repairable, for: agent) }
+        let now = pair.now
+        let choice = agent.servingChoice(equalAt: wereEqual ? equalAt : nil)
+        var plan = OperatorPlan(following: choice, among: [1: records[0], 2: records[1]], since: now)
+        for index in 0...1 { plan.compare(records[index], of: Int32(index + 1)) { _ in true } }
+        pair.agents[0]?.review(&plan, applies: true, at: now)
+        pair.run(5)
+        #expect(pair.calls == [["new"], ["new"]])
+        #expect(pair.phones == [["new c 1"], [wereEqual ? "new c 1" : "left c 1"]])
+    }
+
     // MARK: Exact writes
 
     @Test mutating func `each passage of a call keeps its own variables`() {
@@ -209,22 +235,14 @@ import Testing
         #expect(pair.repairs.isEmpty && pair.snapshots == 0)
     }
 
-    @Test mutating func `an unsynced server with a gap does not stop the other agent`() {
+    @Test mutating func `the phone of an unsynced server waits until that can be asked`() {
         for kind in [Healer.Kind.contact, .dialog] { pair.agents[1]?.note(.receiving, of: kind) }
         pair.agents[1]?.noteGap()
         pair.partition { $0.register(Pair.contact("alice"), at: 1) }
-        #expect(pair.phones[0] == ["alice c 1"] && pair.agents[1]?.status.doubt == .unsynced(.contact))
-    }
-
-    @Test mutating func `agents heal from pages without testimony`() {
-        pair.sendsTestimony = false
-        let call = call("new")
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.partition {
-            $0.remove("alice", at: 0)
-            $0.register(Pair.contact("bob"), at: 1)
-            $0.change(at: 0) { $0.invite(call) }
-        }
-        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.calls[1] == ["new"])
+        #expect(pair.phones[0] == [] && pair.restraints[0] == [.noWitness])
+        #expect(pair.agents[1]?.status.doubt == .unsynced(.contact))
+        pair.agents[1]?.note(.complete, of: .contact)
+        pair.run(8)
+        #expect(pair.phones[0] == ["alice c 1"])
     }
 }

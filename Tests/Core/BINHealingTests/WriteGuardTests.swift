@@ -5,32 +5,57 @@ import Testing
 
 @testable import BINHealing
 
-/// Each story ends differently without the rule of the guard that it names.
+/// The guard inside whole healers. guard-verdicts.txt has its single verdicts.
 @Suite struct WriteGuardTests {
     /// Returns a pair whose servers have these sharing tags.
-    private func pair(_ tags: [Set<String>] = [["vip"], []], without rule: GuardRule? = nil) -> Pair {
-        var pair = Pair(keepsTwins: false) { settings in
-            settings.ignoredGuardRule = rule
-            settings.kinds.append(.cache)
-        }
+    private func pair(_ tags: [Set<String>] = [["vip"], []]) -> Pair {
+        var pair = Pair { $0.kinds.append(.cache) }
         for index in 0...1 { pair.servers[index].tags = tags[index] }
         pair.run(3)
         return pair
     }
 
-    // MARK: The serving server loses nothing
+    // MARK: Taking away
 
-    @Test(arguments: [nil, GuardRule.servingServerLosesNothing])
-    func `the owner of the only tag keeps a phone and a call that the backup has removed`(ignored: GuardRule?) {
-        var pair = pair(without: ignored)
+    @Test(arguments: [true, false])
+    func `the server with the tag or the address keeps a phone, a call and a gateway`(hasTag: Bool) {
+        var pair = pair([hasTag ? ["vip"] : [], []])
+        pair.traits[1].hasAddresses = hasTag
         pair.register(Pair.contact("alice"), at: 0)
-        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: hasTag ? "vip" : nil)) }
         pair.partition {
+            $0.remove("alice", at: 1)
+            $0.change(at: 1) { $0.end($0.dialogs[0]) + $0.set(gateway: "a", flags: 12) }
+        }
+        #expect(pair.phones[0] + pair.calls[0] == ["alice c 1", "call"] && pair.servers[0].gateways["a"] == 0)
+        #expect(pair.restraints[0] == [.serving])
+    }
+
+    @Test func `a backup keeps its calls while no server serves them`() {
+        var pair = pair()
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.link(false)
+        pair.run(5)
+        pair.change(at: 0) { $0.end($0.dialogs[0]) }
+        pair.run(1)
+        pair.deaf = [0]
+        pair.agentsAreLinked = true
+        pair.run(20)
+        #expect(pair.calls[1] == ["call"])
+    }
+
+    @Test func `active servers keep an ended call without a tag, and a phone whose latest refresh its origin missed`() {
+        var pair = pair([[], []])
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
+        pair.partition {
+            $0.register(Pair.contact("alice", cseq: 2), at: 0)
+            $0.run(3)
             $0.remove("alice", at: 1)
             $0.change(at: 1) { $0.end($0.dialogs[0]) }
         }
-        #expect(pair.phones[0] + pair.calls[0] == (ignored == nil ? ["alice c 1", "call"] : []))
-        #expect(pair.restraints[0] == (ignored == nil ? [.serving] : []))
+        #expect(pair.phones[0] + pair.calls[0] == ["alice c 2", "call"])
+        #expect(pair.restraints[0] == [.untagged, .laterRefresh] && pair.agents[0]?.leftovers(limit: 10).count == 2)
     }
 
     @Test(arguments: [0, 10, 12, 14, 16])
@@ -110,17 +135,29 @@ import Testing
         #expect(Set(pair.repairs.map { "\($0.action) \($0.subject.callID ?? "")" }) == ["store rebooted", "remove c"])
     }
 
+    @Test(arguments: [true, false])
+    func `without the matching mode, a twin goes only if its origin has replaced it`(isKnownToOrigin: Bool) {
+        var pair = pair()
+        for index in 0...1 { pair.traits[index].keepsTwins = nil }
+        if isKnownToOrigin { pair.register(Pair.contact("alice"), at: 0) }
+        pair.partition {
+            if !isKnownToOrigin { $0.register(Pair.contact("alice"), at: 0) }
+            $0.run(3)
+            $0.register(Pair.contact("alice", callID: "rebooted"), at: 1)
+        }
+        #expect(pair.phones == [[isKnownToOrigin ? "alice rebooted 1" : "alice c 1"], ["alice rebooted 1"]])
+    }
+
     // MARK: No write contradicts the present
 
-    @Test(arguments: [nil, GuardRule.noContradiction])
-    func `a key that its origin has flushed is not copied`(ignored: GuardRule?) {
-        var pair = pair(without: ignored)
+    @Test func `a key that its origin has flushed is not copied`() {
+        var pair = pair()
         pair.partition {
             $0.change(at: 0) { $0.set(key: "ban", to: "yes") }
             $0.run(2)
             $0.servers[0].cache = [:]
         }
-        #expect(pair.servers[1].cache.isEmpty == (ignored == nil))
+        #expect(pair.servers[1].cache.isEmpty)
     }
 
     private func registration() throws -> (RecordVersion, RecordID, RecordIDs) {
@@ -141,11 +178,11 @@ import Testing
             AskedClaim(number: 1, claim: Claim(version.key, stamp: $0), since: clock.now)
         }
         #expect(AskedClaim.list(in: AskedClaim.bytes(of: claims)) == claims)
-        #expect(claims.map { holdings.check($0, as: id, clock)?.isTrue } == [true, nil])
+        #expect(claims.map { holdings.check($0, as: id, clock) } == [true, nil])
         #expect(holdings.needed == [.contact])
         holdings.beginReading(of: [.contact], at: clock.uptime)
         holdings.endReading(ServerRecords([], Pair.packets, ids), at: clock.uptime)
-        #expect(claims.map { holdings.check($0, as: id, clock)?.isTrue } == [false, true])
+        #expect(claims.map { holdings.check($0, as: id, clock) } == [false, true])
     }
 
     @Test func `a change during a long reading overrules its snapshot`() throws {
@@ -160,7 +197,7 @@ import Testing
             holdings.sweep(at: clock.uptime)
         }
         let claim = AskedClaim(number: 1, claim: Claim(version.key, stamp: version.stamp), since: clock.now)
-        #expect(holdings.check(claim, as: id, clock)?.isTrue == true)
+        #expect(holdings.check(claim, as: id, clock) == true)
     }
 
     @Test func `changes of an earlier generation do not displace the present ones`() throws {
@@ -168,7 +205,7 @@ import Testing
         let clock = ClusterClock(at: Instant(nanoseconds: 0, unixSeconds: 0))
         var holdings = Holdings()
         func flood() {
-            for number in 0..<UInt64(110_000) {
+            for number in 0..<UInt64(220_000) {
                 holdings.noteChange(of: RecordID(group: 0, record: number), to: nil, at: clock.uptime)
             }
         }
@@ -178,7 +215,7 @@ import Testing
         holdings.noteChange(of: id, to: version, at: clock.uptime)
         flood()
         let claim = AskedClaim(number: 1, claim: Claim(version.key, stamp: version.stamp), since: clock.now)
-        #expect(holdings.check(claim, as: id, clock)?.isTrue == true)
+        #expect(holdings.check(claim, as: id, clock) == true)
     }
 
     @Test func `more differences than fit into the open questions heal in both directions`() {
@@ -188,17 +225,6 @@ import Testing
         }
         pair.run(15)
         #expect(pair.servers.map(\.contacts.count) == [9000, 9000] && Set(pair.repairs.map(\.subject)).count == 9000)
-    }
-
-    @Test func `beside an agent that cannot answer, the owner still loses nothing, and gets new phones`() {
-        var pair = pair()
-        pair.sendsTestimony = false
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.partition {
-            $0.remove("alice", at: 1)
-            $0.register(Pair.contact("bob"), at: 1)
-        }
-        #expect(pair.phones[0] == ["alice c 1", "bob c 1"])
     }
 
     @Test func `of two calls with one number, the wrongly ended one is back within two seconds`() {
@@ -213,42 +239,6 @@ import Testing
         #expect(pair.calls == [["a"], ["a"]])
     }
 
-    @Test(arguments: [RestoreScope.none, .contacts])
-    func `a restore repeats the removal that a restart has lost`(restore: RestoreScope) {
-        var pair = Pair(restore: restore)
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.run(3)
-        pair.link(false)
-        pair.run(5)
-        pair.remove("alice", at: 1)
-        pair.restartServer(1, after: 3)
-        pair.link(true)
-        pair.run(15)
-        #expect(pair.phones.joined().count == (restore == .none ? 2 : 0))
-    }
-
-    @Test(arguments: [true, false])
-    func `a removal is repeated after the sync of a restart, and not after one that the operator orders`(restarts: Bool)
-    {
-        var pair = Pair()
-        pair.register(Pair.contact("alice"), at: 0)
-        pair.run(10)
-        if restarts { pair.restartServer(1, after: 3) }
-        pair.link(false)
-        pair.run(1)
-        pair.agents[1]?.note(.waiting, of: .contact)
-        pair.run(10)
-        pair.remove("alice", at: 1)
-        pair.run(2)
-        let donor = pair.servers[0]
-        pair.servers[1].syncContacts(from: donor)
-        pair.agents[1]?.note(.complete, of: .contact)
-        pair.run(4)
-        pair.link(true)
-        pair.run(15)
-        #expect(pair.phones.joined().count == (restarts ? 0 : 2))
-    }
-
     // MARK: Only decisions travel
 
     @Test(arguments: [(Int32(4), Int32(0)), (12, 12)])
@@ -259,25 +249,51 @@ import Testing
         #expect(pair.servers.map { $0.gateways["a"] } == [flags, result])
     }
 
-    @Test func `the failed probe in the log of an earlier agent is refused`() throws {
-        let evidence = try #require(pair().agents[1]).evidence
-        var server = ModelServer(1)
-        let record = try #require(server.set(gateway: "a", flags: 4).compactMap(Pair.packets.version).first)
-        let verdict = WriteGuard(present: Present(evidence), answers: Answers(), ignoredRule: nil)
-            .verdict(on: Write(record: record, removes: false, packets: []), from: 1, .held(by: 1))
-        #expect(verdict == .refuse(.failedProbe))
-    }
-
-    @Test(arguments: [nil, GuardRule.onlyDecisionsTravel], [0, 1])
-    func `nothing goes around a link that is disabled at one end`(ignored: GuardRule?, origin: Int) {
-        var pair = pair(without: ignored)
-        (pair.isLinkDisabled, pair.serversAreLinked) = (true, false)
+    @Test(arguments: [0, 1], ["linked", "apart", "restarting"])
+    func `nothing travels that happened behind a disabled link, also after that is enabled`(origin: Int, agents: String)
+    {
+        var pair = pair([[], []])
+        pair.register(Pair.contact("bob"), at: 0)
+        pair.run(5)
+        (pair.isLinkDisabled, pair.serversAreLinked, pair.agentsAreLinked) = (true, false, agents != "apart")
         pair.run(3)
         pair.register(Pair.contact("alice"), at: origin)
+        pair.remove("bob", at: origin)
         pair.run(15)
-        #expect(pair.phones[1 - origin].isEmpty == (ignored == nil))
-        (pair.isLinkDisabled, pair.serversAreLinked) = (false, true)
+        pair.isLinkDisabled = false
+        for index in 0...1 where agents == "restarting" {
+            let isRestored = pair.restartAgent(index) { _ in }
+            #expect(isRestored)
+        }
+        pair.link(true)
         pair.run(15)
-        #expect(pair.phones == [["alice c 1"], ["alice c 1"]])
+        #expect(pair.phones[1 - origin] == ["bob c 1"] && pair.restraints[1 - origin] == [.disabledLink])
+        pair.partition { $0.register(Pair.contact("carol"), at: origin) }
+        #expect(pair.phones[1 - origin] == ["bob c 1", "carol c 1"])
+    }
+
+    // MARK: A copy displaces no phone
+
+    @Test(arguments: [ServerTraits.Registrar.plain, .limited, .unknown], [true, false])
+    func `only a backup gets a further contact beside a possible limit`(registrar: ServerTraits.Registrar, hasTag: Bool)
+    {
+        var pair = pair([hasTag ? ["vip"] : [], []])
+        for index in 0...1 { pair.traits[index].registrar = registrar }
+        pair.partition { pair in
+            for (index, name) in [(0, "first"), (0, "second")] {
+                var contact = Pair.contact("alice", callID: name)
+                contact.uri = "sip:\(name)@192.0.2.1"
+                pair.register(contact, at: index)
+            }
+        }
+        #expect(pair.phones[1].count == (hasTag || registrar == .plain ? 2 : 1))
+    }
+
+    // MARK: Unknown is not empty
+
+    @Test func `a call that cannot be read is named, and is not copied`() {
+        var pair = pair([["a"], ["b"]])
+        pair.partition { $0.change(at: 0) { $0.invite(ModelCall("call", tag: "a")).map(Pair.withUnknownType) } }
+        #expect(pair.calls[1] == [] && pair.restraints[1] == [.unreadable])
     }
 }

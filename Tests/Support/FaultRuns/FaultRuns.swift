@@ -7,9 +7,9 @@ import LibC
 ///     fault-runs leases 1000000  only the leases of one flag; each second run has slow disks or distant nodes
 ///     fault-runs voters 1000000  the same, while the voters change
 ///     fault-runs healing 20000   histories of servers, each with agents that heal and without
-///     fault-runs healing cache 2000  the same with a cache; the other shapes are mixedReleases and midRegistrar
+///     fault-runs healing cache 2000  the same with a cache; `HealingScenario.Shape` has the other shapes
 ///     fault-runs healing heedless from=5001 2000  only with careful or heedless users, and from another seed on
-///     fault-runs healing without=noContradiction 100  with agents that ignore one rule of the gate or the guard
+///     fault-runs healing noLinkIsDisabled 100  with agents that get a wrong fact, so that they break a rule
 ///     fault-runs story heedless 17  all that happens in one of these histories
 ///     fault-runs agents 128      one split among that many agents, and their traffic
 ///

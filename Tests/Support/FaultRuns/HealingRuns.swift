@@ -1,4 +1,3 @@
-import BINHealing
 import BINSimulation
 
 /// Plays histories of servers with agents that heal and without, and prints the figures of Guides/figures.md.
@@ -7,16 +6,15 @@ struct HealingRuns: Sendable {
 
     init(_ arguments: some Sequence<String>) { self.arguments = Array(arguments) }
 
-    private func named<Case: CaseIterable>(_: Case.Type, after prefix: String = "") -> Case? {
-        Case.allCases.first { arguments.contains("\(prefix)\($0)") }
+    private func named<Case: CaseIterable>(_: Case.Type) -> Case? {
+        Case.allCases.first { arguments.contains("\($0)") }
     }
 
     private func scenario(_ seed: UInt64, _ conduct: HealingScenario.Conduct) -> HealingScenario {
         var scenario = HealingScenario(seed: seed)
         scenario.conduct = conduct
         scenario.shape = named(HealingScenario.Shape.self) ?? .plain
-        scenario.ignoredRule = named(HealingRule.self, after: "without=")
-        scenario.ignoredGuardRule = named(GuardRule.self, after: "without=")
+        scenario.falsehood = named(HealingScenario.Falsehood.self)
         return scenario
     }
 
@@ -49,13 +47,13 @@ struct HealingRuns: Sendable {
 
     private func summarize(_ results: [HealingScenario.Result], _ conduct: HealingScenario.Conduct) {
         func sum(_ figure: (HealingScenario.Result) -> Int) -> Int { results.map(figure).reduce(0, +) }
-        let breaches = (1...3).map { rule in sum { $0.breaches.count { $0.rule == rule } } }
+        let breaches = Breach.Rule.allCases.map { rule in sum { $0.breaches.count { $0.rule == rule } } }
         let wrong = (withAgents: sum(\.wrong.withAgents), alone: sum(\.wrong.alone))
         let share = Double(wrong.withAgents * 1000 / max(wrong.alone, 1)) / 1000
         print(
             """
             \(results.count) histories with \(conduct) users
-              \(results.count { !$0.breaches.isEmpty }) broke a rule of the guard; writes against its three rules: \(breaches)
+              \(results.count { !$0.breaches.isEmpty }) broke a rule of the guard; writes against each rule: \(breaches)
               \(results.count { !$0.violations.isEmpty }) failed another check
               \(results.count { !($0.errors + $0.mishaps).isEmpty }) had an outcome that is worse than without agents
               wrong records: \(wrong.withAgents) with agents, \(wrong.alone) without (\(share))
@@ -65,6 +63,10 @@ struct HealingRuns: Sendable {
               calls that were hung up, billed by a timer or refused: \(sum(\.harmedCalls.withAgents)) with agents, \
             \(sum(\.harmedCalls.alone)) without
             """)
+        let causes = results.reduce(into: [:]) { $0.merge($1.causes, uniquingKeysWith: +) }.sorted {
+            $0.value > $1.value
+        }
+        print("  wrong records by cause: " + causes.map { "\($1) \($0)" }.joined(separator: ", "))
     }
 
     func tell(_ seed: UInt64) {

@@ -6,9 +6,11 @@ import BINWire
 /// No command lists the bits of the flags. But a server shows the flags of a contact by name, the highest bit first.
 package struct FlagProbe: Sendable {
     package let aor: AddressOfRecord
-    package let insert: [UInt8]
-    package let removal: [UInt8]
+    package let insert: ServerWrite
+    package let removal: ServerWrite
 
+    private static let user = "opensips-bin-flags"
+    private static let userWithDomain = user + "@flags.invalid"
     /// The seconds after which the contact expires if its removal is lost.
     private static let lifetime: Int64 = 5
     /// The flag that keeps a contact out of the database.
@@ -19,7 +21,7 @@ package struct FlagProbe: Sendable {
         guard let record = packets.contact(in: sample.packet)?.record else { return nil }
         let hasDomain = sample.packet[record.aor.range].contains(UInt8(ascii: "@"))
         let table = String(wire: Array(sample.packet[record.domain.range]))
-        aor = AddressOfRecord("opensips-bin-flags" + (hasDomain ? "@flags.invalid" : ""), domain: table)
+        aor = AddressOfRecord(hasDomain ? Self.userWithDomain : Self.user, domain: table)
         var texts = TextArena()
         var insert = ContactInsert()
         insert.record.domain = texts.add(table)
@@ -34,11 +36,13 @@ package struct FlagProbe: Sendable {
         insert.record.match = RecordPackets.exactMatch
         var removal = AoRDelete()
         (removal.domain, removal.aor) = (insert.record.domain, insert.record.aor)
-        guard let first = packets.encode(insert, packets.contacts, texts.bytes),
-            let second = packets.encode(removal, packets.contacts, texts.bytes)
-        else { return nil }
-        self.insert = first
-        self.removal = second
+        self.insert = packets.write(.flagProbe, [packets.encode(insert, packets.contacts, texts.bytes)])
+        self.removal = packets.write(.flagProbe, [packets.encode(removal, packets.contacts, texts.bytes)])
+    }
+
+    /// Returns whether a group is the AoR of a probe.
+    static func owns(_ group: RecordVersion.Group) -> Bool {
+        [user, userWithDomain].contains(String(wire: group.aor))
     }
 
     /// Returns the flags in the order of their bits.

@@ -42,7 +42,7 @@ package struct PingSharers: Sendable {
     }
 
     /// Returns a request for the server's table, once, if the link came up before this value existed.
-    package mutating func requestForTable(among nodes: [Int32], at now: Instant) -> [UInt8]? {
+    package mutating func requestForTable(among nodes: [Int32], at now: Instant) -> ServerWrite? {
         exchange(&hasTable, with: true) ? nil : packets.requestForTable(among: nodes, at: now)
     }
 }

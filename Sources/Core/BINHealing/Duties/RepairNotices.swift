@@ -38,17 +38,18 @@ package struct RepairNotices: Sendable {
     }
 
     /// Returns the notices that are due. The server forwards each one to its reader.
-    package mutating func take(for readers: [Int32], at now: Instant) -> [[UInt8]] {
+    package mutating func take(for readers: [Int32], at now: Instant) -> [ServerWrite] {
         let due = latest.merging(afterPause, uniquingKeysWith: min).filter { $0.value <= now.nanoseconds }.keys.sorted()
-        return due.flatMap { capability in
+        return due.map { capability in
             (latest[capability], afterPause[capability]) = (nil, nil)
             var (message, texts, routing) = (GenericMessage(), TextArena(), packets.routing)
             message.tag = texts.add(RepairNotice.tag)
             message.message = texts.add(RepairNotice(about: capability, on: routing.destination).message)
-            return readers.compactMap { reader -> [UInt8]? in
+            let notices = readers.map { reader -> [UInt8]? in
                 routing.destination = reader
                 return message.packet(in: packets.sync, texts: texts.bytes, routing: routing)
             }
+            return packets.write(.notice, notices)
         }
     }
 }

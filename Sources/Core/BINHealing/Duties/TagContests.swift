@@ -22,7 +22,7 @@ struct TagContests: Sendable {
             subject.name = tag
             var repair = Repair(.release, subject, .conflict, origin: owner)
             repair.justification = .held(by: owner)
-            repair.packets = evidence.packets.packet(releasing: tag).map { [$0] } ?? []
+            repair.write = evidence.packets.write(.tagRelease, [evidence.packets.packet(releasing: tag)])
             return repair
         }
     }
@@ -35,7 +35,7 @@ struct TagContests: Sendable {
         let isLater =
             rival.takenTags[tag].map { $0 > evidence.clock.time(of: held.orderedAt) + Periods.transit } == true
         let lacksAddress = evidence.traits.hasAddresses == false
-        guard let testimony = rival.testimony else { return isLater && lacksAddress }
+        let testimony = rival.testimony
         let isOnlyTag = evidence.tags.listed.count == 1 && testimony.tenures.count == 1
         return testimony.hasAddresses == true && (isLater || lacksAddress && isOnlyTag)
     }

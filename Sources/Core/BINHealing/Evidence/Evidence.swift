@@ -23,20 +23,32 @@ struct Evidence: Sendable {
     var cacheSize = 0
     /// The period in which the links have changed, until snapshots have shown the result. Packets of that time may be lost or late.
     var disturbance: ClosedRange<ClusterTime>?
+    var disabledLinks = DisabledLinks()
+    private(set) var lackedAddressAt = Uptime.distantPast
 
     var node: Int32 { settings.node }
     var now: ClusterTime { clock.now }
-    var keepsTwins: Bool { traits.keepsTwins ?? registrar.keepsTwins }
 
     var flagOrder: [String]? { settings.flags ?? askedFlags }
 
-    func follows(_ rule: HealingRule) -> Bool { settings.ignoredRule != rule }
+    /// Whether a host has lately lacked an address of its server. During a partition, two hosts can have that address.
+    var hasFloatingAddress: Bool { clock.uptime - lackedAddressAt < Periods.retention }
+
+    /// Remembers the missing addresses and the disabled links of this moment.
+    mutating func notePresent() {
+        let addresses = [traits.hasAddresses] + peers.all.values.map { $0.page?.testimony.hasAddresses }
+        if addresses.contains(false) { lackedAddressAt = clock.uptime }
+        disabledLinks.now = Set(peers.all.filter { $1.hasDisabledLink(at: clock.uptime) }.keys)
+        // The list of a server's nodes is some seconds old.
+        for peer in disabledLinks.now { disabledLinks.add(max(now - Periods.staleLog, 0)...now, for: peer) }
+    }
 
     /// Follows the clock that is furthest ahead. Returns the correction that the entries of this process need.
     mutating func followClock(_ time: ClusterTime) -> ClusterClock.Step? {
         let hasMetAll = clock.provisionalSince == nil || peers.all.values.allSatisfy { $0.page != nil }
         guard let step = clock.follow(time, hasMetAllPeers: hasMetAll) else { return nil }
         own.correct(by: step)
+        disabledLinks.correct(by: step)
         step.correct(&gaps.latest)
         step.correct(&gaps.blind)
         for kind in settings.kinds { step.correct(&checks[kind, default: SnapshotCheck()].time) }
@@ -67,7 +79,7 @@ struct Evidence: Sendable {
 
     /// Returns whether the agent of a peer leaves a kind out of its log, although its server shares it.
     func isUnlogged(_ kind: Kind) -> Bool {
-        peers.all.values.contains { $0.page.map { ($0.testimony ?? Testimony()).unlogged.contains(kind) } == true }
+        peers.all.values.contains { $0.page?.testimony.unlogged.contains(kind) == true }
     }
 
     /// Whether a peer without a current log has a stalled connection. Its packets can arrive before the link shows as up.
@@ -134,15 +146,6 @@ struct Evidence: Sendable {
     /// Returns whether the own server has restarted since an entry was confirmed.
     func hasRestarted(since entry: LedgerEntry) -> Bool { own.restartedAt > confirmedAt(entry) }
 
-    /// Returns whether a restart of the own server, or the sync that completes it, has undone a removal of that server.
-    func isLostInRestart(_ removal: LedgerEntry) -> Bool {
-        guard removal.origin == node else { return false }
-        // A later sync is an order of the operator, who may want the record back.
-        let startUp = syncs.unsynced[removal.version.kind].map(clock.times)
-            .flatMap { abs($0.lowerBound - own.restartedAt) < Periods.transit ? $0 : nil }
-        return hasRestarted(since: removal) || startUp?.contains(removal.time) == true
-    }
-
     /// Returns whether a change is so recent that the packets of the servers could still be on their way.
     func isFresh(_ entry: LedgerEntry) -> Bool { !entry.isFound && now - entry.time < Periods.transit }
 
@@ -153,7 +156,7 @@ struct Evidence: Sendable {
 
     /// Returns whether the phones talked to the origin of an entry at its time, because that had last taken a tag of the own server.
     func wasServedByOrigin(_ entry: LedgerEntry) -> Bool {
-        let tenures = peers[entry.origin]?.page?.testimony?.tenures ?? [:]
+        let tenures = peers[entry.origin]?.page?.testimony.tenures ?? [:]
         return tags.active.contains { tag, held in
             guard let tenure = tenures[tag], tenure.contains(entry.time) else { return false }
             return !(tenure.lowerBound...entry.time).contains(clock.time(of: held.since))

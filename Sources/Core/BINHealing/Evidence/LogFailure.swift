@@ -9,6 +9,8 @@ package enum LogFailure: Hashable, Sendable {
     case unreadable
     /// The peer's agent gets no changes from its server.
     case deaf
+    /// The peer's agent is older than 1.0.0, and cannot say what its server holds.
+    case earlierAgent
     /// The peer's server runs a release that cannot be healed.
     case otherRelease(Release)
 }

@@ -78,19 +78,16 @@ struct PeerLog: Sendable {
         if !new.hasMore { readUntil = askedAt } else if new.run != former?.run { readUntil = nil }
         failure = !new.isListening ? .deaf : new.hasMore ? .partlyRead : .late
         noteFreshness(clock)
-        var gaps = new.testimony?.gaps ?? LogGaps()
+        var gaps = new.testimony.gaps
         // Late packets can have changes from a gap, whose effect then shows only now. The outage may have begun before its agent saw it.
         if let former, former.link.drains != new.link.drains || former.run != new.run && former.link.holdsPackets,
-            min(gaps.blind, new.now - new.listenedFor) + Periods.transit > new.testimony?.outage?.lowerBound ?? .max
+            min(gaps.blind, new.now - new.listenedFor) + Periods.transit > new.testimony.outage?.lowerBound ?? .max
         {
             gaps.latest = clock.now + 1
         }
         let unheard = exchange(&unheardUntil, with: 0)
         if former.map({ !$0.isListening || ($0.run, $0.gaps) != (new.run, new.gaps) }) ?? true {
             gaps.merge(LogGaps(blind: unheard))
-            if new.testimony == nil, new.isListening, case let end = max(new.now - new.listenedFor, 0) {
-                gaps.merge(LogGaps(latest: end, blind: new.hasRestarted ? 0 : end))
-            }
         }
         return LogGaps(latest: min(gaps.latest, clock.now + 1), blind: min(gaps.blind, clock.now + 1))
     }

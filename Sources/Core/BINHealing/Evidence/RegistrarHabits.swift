@@ -6,8 +6,6 @@ struct RegistrarHabits: Hashable, Sendable {
     var mayBeFederated = false
     /// Nil until a contact of `mid_registrar` has been seen.
     var midRegistrar: MidRegistrar?
-    /// Whether the server keeps twins: contacts that differ only in their Call-ID (HE-8).
-    var keepsTwins = false
     /// Whether the ledger has all records of the server, because a snapshot has been compared with it.
     var hasBeenRead = false
 }

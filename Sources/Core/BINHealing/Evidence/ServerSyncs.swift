@@ -41,8 +41,6 @@ struct ServerSyncs: Sendable {
     var unfinished: [Kind: Int32] = [:]
     /// The kinds whose sync the server has skipped. Their state is complete.
     private(set) var skipped: Set<Kind> = []
-    /// For each kind, the latest period in which the server lacked its sync.
-    private(set) var unsynced: [Kind: ClosedRange<Uptime>] = [:]
     /// For each kind, the time since which the server may be waiting for a sync that it discards.
     private var strandedSince: [Kind: Uptime] = [:]
     /// The number of chunks in each sync that the server has lately got, and when the last one ended.
@@ -69,8 +67,6 @@ struct ServerSyncs: Sendable {
         if sync == .skipped { skipped.insert(kind) } else { skipped.remove(kind) }
         let sync = sync == .skipped ? .complete : sync
         guard self[kind] != sync else { return false }
-        let start = self[kind] == .complete ? uptime : unsynced[kind]?.lowerBound ?? uptime
-        unsynced[kind] = min(start, uptime)...uptime
         states[kind] = (sync, uptime, 0)
         unfinished[kind] = nil
         return true
@@ -100,7 +96,7 @@ extension RecordPackets {
         var subject = Repair.Subject(.sync)
         subject.name = capability
         var repair = Repair(.complete, subject, .restored, origin: nil)
-        repair.packets = packet(endingSyncOf: capability, chunks: chunks).map { [$0] } ?? []
+        repair.write = write(.endOfSync, [packet(endingSyncOf: capability, chunks: chunks)])
         return repair
     }
 }

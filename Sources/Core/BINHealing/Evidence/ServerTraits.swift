@@ -25,6 +25,8 @@ package struct ServerTraits: Hashable, Sendable {
         /// A restored contact of a phone that has moved counts against a limit. One of `mid_registrar` can be unknown to the
         /// main registrar.
         package var defaultRestore: RestoreScope { self == .plain ? .contacts : .none }
+
+        var mayLimitContacts: Bool { self != .plain && self != .absent }
     }
 
     package var registrar = Registrar.unknown

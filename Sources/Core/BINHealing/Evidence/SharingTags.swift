@@ -15,8 +15,6 @@ struct SharingTags: Sendable {
     private(set) var tookTagAt = Uptime.distantPast
     /// Whether the server has listed its tags since the latest gap.
     private(set) var areKnown = false
-    /// The tags whose calls are all in the log (HE-4).
-    var shared: Set<String> = []
     /// The tags that the server knows, whichever server has them.
     var all: Set<String> = []
     private var former: [String: ClosedRange<Uptime>] = [:]
@@ -36,7 +34,6 @@ struct SharingTags: Sendable {
             former = former.filter { uptime - $1.upperBound < Periods.retention }
             former[tag] = min(held.since, uptime + -1)...uptime + -1
             active[tag] = nil
-            shared.remove(tag)
         }
         for tag in gained { active[tag] = Held(since: uptime, orderedAt: uptime, wasTaken: areKnown) }
         if exchange(&areKnown, with: true), !gained.isEmpty { tookTagAt = uptime }

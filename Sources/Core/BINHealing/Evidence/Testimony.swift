@@ -12,15 +12,20 @@ package struct Testimony: Hashable, Sendable {
     package var serverAge: Int64 = 0
     /// Whether the agent writes its repairs. Otherwise it only reports them.
     package var writes = true
-    /// Whether the agent answers claims about its server (HE-50). Earlier versions do not.
+    /// Whether it writes the orders of operators even then. An agent of 1.0.0 does not.
+    package var obeys = false
+    /// Whether the agent answers claims about its server (HE-50). An agent before 1.0.0 does not, and its log is not read.
     package var answers = false
     /// The time of the latest repair that did more than pass on a fresh change.
     package var correctedAt: ClusterTime = 0
     /// The latest period in which no packet of the server got to the server of the reader.
     package var outage: ClosedRange<ClusterTime>?
+    /// The periods in which an operator had disabled the link to the server of the reader.
+    package var disabled: [ClosedRange<ClusterTime>] = []
+    /// The kinds that the server shares, and that the log leaves out.
+    package var unlogged: Set<RecordVersion.Kind> = []
 
-    /// The kinds that the server shares, and that the log leaves out. The default is that of earlier versions.
-    package var unlogged: Set<RecordVersion.Kind> = [.cache]
+    package static let disabledLimit = DisabledLinks.limit
 
     package init() {}
 }
@@ -51,19 +56,8 @@ package struct SnapshotCheck: Hashable, Sendable {
 
 extension LedgerPage {
     /// Returns whether a sharing tag is active on the server.
-    func owns(_ tag: String) -> Bool {
-        testimony.map { $0.tenures[tag]?.upperBound == now } ?? (tags.contains(tag) || takenTags[tag] != nil)
-    }
+    func owns(_ tag: String) -> Bool { testimony.tenures[tag]?.upperBound == now }
 
-    /// Returns whether the log has all calls of a sharing tag, and the server has run and owned the tag for `duration`.
-    func hasLoggedCalls(of tag: String, for duration: Int64) -> Bool {
-        guard tags.contains(tag), let testimony, let tenure = testimony.tenures[tag] else { return false }
-        // A tenure that begins with the log is not a takeover: the server already had the tag.
-        return testimony.serverAge > duration && now - tenure.lowerBound > min(duration, listenedFor - Periods.transit)
-    }
-
-    /// Returns nil if the server gives no snapshots of a kind. An agent without testimony tells only whether one is due.
-    func check(of kind: RecordVersion.Kind) -> SnapshotCheck? {
-        testimony.map { $0.checks[kind] } ?? (hasLearned ? nil : SnapshotCheck())
-    }
+    /// Returns nil if the server gives no snapshots of a kind.
+    func check(of kind: RecordVersion.Kind) -> SnapshotCheck? { testimony.checks[kind] }
 }

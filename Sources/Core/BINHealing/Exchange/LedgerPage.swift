@@ -3,7 +3,7 @@ package import BINMessages
 /// A request of one agent for the log of another one (HE-9).
 package struct LedgerRequest: Hashable, Sendable {
     package var reader: Int32
-    /// Nil for an agent of an earlier version, which reads only the layouts of its own server, and no cache.
+    /// Nil for an agent before 1.0.0, which gets no page.
     package var cluster: Int32?
     /// The reader's time on the common clock.
     package var now: Int64 = 0
@@ -42,14 +42,8 @@ package struct LedgerPage: Hashable, Sendable {
     package var gaps: Int32 = 0
     /// The milliseconds since the end of the latest gap.
     package var listenedFor: Int64 = 0
-    /// Whether the latest gap belongs to a restart of the server.
-    package var hasRestarted = false
-    /// Whether it has read its server since it learned of the latest gap in any log.
-    package var hasLearned = false
     /// Whether its repairs have stopped at the limit of removals (HE-17).
     package var isStopped = false
-    /// The sharing tags of its server whose calls are all in the log (HE-4).
-    package var tags: [String] = []
     /// The sharing tags that its server has taken and still has, each with the time on the common clock (HE-27).
     package var takenTags: [String: Int64] = [:]
     /// The link of its server to that of the reader.
@@ -61,8 +55,7 @@ package struct LedgerPage: Hashable, Sendable {
     /// The latest packets with counts while the server of the reader does not get them, and the position after them (HE-20).
     package var counts: [[UInt8]] = []
     package var nextCount: Int64 = 0
-    /// Nil for an agent of an earlier version.
-    package var testimony: Testimony?
+    package var testimony = Testimony()
     package var entries: [UInt8] = []
     /// Whether the claims of the request are true, by their numbers. Those that wait for a snapshot are left out.
     package var answers: [Int32: Bool] = [:]
@@ -110,9 +103,9 @@ package struct LedgerPage: Hashable, Sendable {
         page.nextCount = short.nextCount
         page.waited = short.waited
         if isListening { page.listenedFor += short.now - now }
-        if testimony?.serverAge != 0 { page.testimony?.serverAge += short.now - now }
-        for (tag, tenure) in testimony?.tenures ?? [:] where tenure.upperBound == now {
-            page.testimony?.tenures[tag] = tenure.lowerBound...short.now
+        if testimony.serverAge != 0 { page.testimony.serverAge += short.now - now }
+        for (tag, tenure) in testimony.tenures where tenure.upperBound == now {
+            page.testimony.tenures[tag] = tenure.lowerBound...short.now
         }
         return page
     }
@@ -133,9 +126,9 @@ package struct LedgerPage: Hashable, Sendable {
         page.listenedFor = 0
         page.nextCount = 0
         page.waited = 0
-        page.testimony?.serverAge = 0
-        for (tag, tenure) in testimony?.tenures ?? [:] where tenure.upperBound == now && now > 0 {
-            page.testimony?.tenures[tag] = 0...0
+        page.testimony.serverAge = 0
+        for (tag, tenure) in testimony.tenures where tenure.upperBound == now && now > 0 {
+            page.testimony.tenures[tag] = 0...0
         }
         return page
     }

@@ -18,9 +18,6 @@ struct PageWriter: Sendable {
             page.announcements = [packet]
         }
         page.next = ledger.read(from: isContinued ? request.next : 0, without: isContinued ? request.heard : []) {
-            if request.cluster == nil, $0.version.kind == .cache || !evidence.packets.hasOwnLayout($0.version) {
-                return true
-            }
             guard page.entries.isEmpty || page.entries.count + $0.version.packet.count < room
             else { return false }
             $0.append(to: &page.entries, forOwnUse: false)
@@ -28,7 +25,7 @@ struct PageWriter: Sendable {
         }
         page.hasMore = page.next < ledger.end
         // The results of a snapshot count only together with the entries that it has abandoned.
-        for kind in evidence.settings.kinds where page.hasMore { page.testimony?.checks[kind]?.time = 0 }
+        for kind in evidence.settings.kinds where page.hasMore { page.testimony.checks[kind]?.time = 0 }
         let isUnheard = evidence.peers[request.reader] != nil && (page.link.path != .direct || page.link.holdsPackets)
         (page.counts, page.nextCount) = counts.read(
             from: isUnheard && isContinued && !evidence.clock.isPaused ? request.nextCount : counts.end,
@@ -48,12 +45,6 @@ struct PageWriter: Sendable {
         page.gaps = evidence.own.gapCount
         page.isListening = evidence.own.isListening
         page.listenedFor = evidence.own.listeningSince.map { clock.uptime - $0 } ?? 0
-        page.hasRestarted = evidence.own.restartedAt > evidence.own.blindUntil
-        page.hasLearned = !testimony.checks.values.contains { evidence.isPending($0) }
-        if let check = testimony.checks[.dialog], !evidence.isPending(check) {
-            page.tags = evidence.tags.shared.sorted()
-        }
-        // A reader without testimony gives up its tag for any later takeover.
         guard !clock.isPaused, testimony.hasAddresses == true else { return page }
         for (tag, held) in evidence.tags.active where held.wasTaken && testimony.tenures[tag] != nil {
             page.takenTags[tag] = clock.time(of: held.orderedAt)
@@ -64,7 +55,9 @@ struct PageWriter: Sendable {
     private func testimony(for reader: Int32, _ evidence: Evidence) -> Testimony {
         var testimony = Testimony()
         testimony.writes = evidence.settings.writes
+        testimony.obeys = true
         testimony.answers = true
+        testimony.disabled = evidence.disabledLinks.periods[reader] ?? []
         testimony.correctedAt = correctedAt
         testimony.unlogged = evidence.settings.unlogged
         testimony.gaps = evidence.gaps

@@ -67,10 +67,14 @@ package struct Repair: Hashable, Sendable {
     /// The node whose server has made the change; nil if it is unknown.
     package let origin: Int32?
     package var justification = Justification.missedPacket
-    package var packets: [[UInt8]] = []
+    /// Nil for a repair that is only described.
+    package var write: ServerWrite?
 
     /// The number of repairs after which a writer checks that the server has begun no sync (CL-92).
     package static let batch = 200
+
+    package var isOrdered: Bool { origin.map { justification == .order(following: $0) } ?? false }
+    package var packets: [[UInt8]] { write?.packets ?? [] }
 
     package init(_ action: Action, _ subject: Subject, _ reason: Reason, origin: Int32?) {
         (self.action, self.subject, self.reason, self.origin) = (action, subject, reason, origin)
@@ -95,7 +99,7 @@ extension RecordPackets {
         var subject = Repair.Subject(Repair.Subject.Kind(version.kind))
         switch version.kind {
         case .contact:
-            subject.aor = String(wire: Array(key.group.name.drop { $0 != 0 }.dropFirst()))
+            subject.aor = String(wire: key.group.aor)
             (subject.contact, subject.callID) = (String(wire: key.name), String(wire: key.instance))
         case .dialog: subject.callID = String(wire: key.name)
         case .gateway: subject.name = Gateway.set(by: version.packet)?.title
@@ -115,20 +119,36 @@ extension RecordPackets {
         subject.name = "link to node \(peer)"
         var repair = Repair(.enable, subject, .stuck, origin: peer)
         // A server ignores a late answer unless another packet of that peer has just arrived.
-        repair.packets = encode(pong, sync, []).map { [$0, $0] } ?? []
+        repair.write = write(.pong, Array(repeating: encode(pong, sync, []), count: 2))
+        return repair
+    }
+
+    /// Returns the repair that the guard has passed.
+    func repair(_ write: GuardedWrite, _ reason: Repair.Reason, origin: Int32?, _ justification: Justification)
+        -> Repair
+    {
+        let action = Repair.Action(write.source, removes: write.removes)
+        var repair = Repair(action, subject(of: write.source), reason, origin: origin)
+        repair.justification = justification
+        repair.write = .record(write)
         return repair
     }
 
     /// Returns the description of the write of an entry, without its packets.
     func repair(of entry: LedgerEntry, _ reason: Repair.Reason) -> Repair {
-        let action: Repair.Action =
-            switch entry.version.gatewayState {
-            case nil: entry.state == .live ? .store : .remove
+        let action = Repair.Action(entry.version, removes: entry.state != .live)
+        return Repair(action, subject(of: entry.version), reason, origin: entry.knownOrigin)
+    }
+}
+
+extension Repair.Action {
+    fileprivate init(_ version: RecordVersion, removes: Bool) {
+        self =
+            switch version.gatewayState {
+            case nil: removes ? .remove : .store
             case .working?: .enable
             case .failed?: .probe
             case .off?: .disable
             }
-        let origin = entry.isFound || entry.origin == 0 ? nil : entry.origin
-        return Repair(action, subject(of: entry.version), reason, origin: origin)
     }
 }

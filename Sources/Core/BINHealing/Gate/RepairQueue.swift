@@ -14,6 +14,8 @@ struct RepairQueue: Sendable {
 
         /// Whether the server has the record twice.
         var isDoubled = false
+        /// Whether the server has a form of the record that cannot be read.
+        var isUnreadable = false
 
         var isFresh: Bool { reason.bringsNews || reason == .conflict }
         /// Whether a snapshot has shown the difference.
@@ -50,7 +52,7 @@ struct RepairQueue: Sendable {
         !hasBulk
             && !held.values.contains { item, restraint in
                 item.kind == kind && item.reason == .restored
-                    && ![.ownerLacks, .contradicted, .disabledLink].contains(restraint)
+                    && ![.ownerLacks, .contradicted, .disabledLink, .unreadable].contains(restraint)
             }
     }
 

@@ -46,11 +46,7 @@ struct RepairTriggers: Sendable {
         if kind == .cache, entry.isMissing {
             return agenda.snapshots.requestSettled([kind], for: .link, after: evidence.now)
         }
-        // Servers with a higher CSeq ignore this removal.
-        let isIgnored =
-            kind == .contact && entry.state == .removed && known?.state == .live
-            && known?.version.sequence ?? 0 > entry.version.sequence
-        for id in changed where carrying != nil || isIgnored || ledger.outline(of: id)?.mayBeOvertaken == true {
+        for id in changed where carrying != nil || ledger.outline(of: id)?.mayBeOvertaken == true {
             agenda.queue.add(id, .init(kind, carrying ?? .conflict), at: uptime)
         }
         guard !entry.isFound, evidence.now - entry.latestTime < Periods.transit,

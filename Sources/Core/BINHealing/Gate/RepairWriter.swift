@@ -1,3 +1,5 @@
+import BINWire
+
 /// Passes queued records through the write gate and the guard, and keeps the accounts of the writes.
 struct RepairWriter: Sendable {
     typealias Kind = RecordVersion.Kind
@@ -19,8 +21,9 @@ struct RepairWriter: Sendable {
         agenda.inquiry.answers.drop(of: evidence.node)
         let present = Present(evidence)
         for kind in result.kinds {
-            // The guard lets an owner lose nothing anyway.
-            let isOwner = present.owners(of: kind, withTag: nil)?.contains(present.node) == true
+            // The guard takes nothing from the server with the only tag or the floating address.
+            let isOwner =
+                !present.isActive && !present.hasSeveralTags && present.serving(tag: nil).contains(present.node)
             let removals = result.differences.count { id, item in
                 item.kind == kind && item.reason != .missing && !isOwner
                     && ledger[id].map { Self.isLimited($0, ledger, evidence) } == true
@@ -36,10 +39,9 @@ struct RepairWriter: Sendable {
         _ id: RecordID, _ item: RepairQueue.Item, _ present: Present, _ ledger: inout Ledger, _ evidence: Evidence,
         _ agenda: inout Agenda
     ) -> [(id: RecordID, repair: Repair)] {
-        guard var entry = ledger[id],
+        guard let entry = ledger[id],
             entry.state == .removed || !entry.version.hasExpired(at: evidence.clock.unixSeconds)
         else { return [] }
-        if !item.isShown, Self.hasUndoneRemoval(entry, ledger, evidence) { entry = entry.ended(.noTimeout) }
         switch WriteGate(entry, item, ledger, evidence).verdict {
         case .leave(let restraint):
             // All servers have answered, and none has the record. So they do not differ.
@@ -49,46 +51,44 @@ struct RepairWriter: Sendable {
                 agenda.queue.hold(id, item, because: restraint)
             }
             return []
-        case .write(let justification, let proposed):
-            guard let writes = guarded(proposed, of: entry, as: id, item, justification, present, evidence, &agenda),
+        case .write(let justification, let proposal):
+            guard let writes = guarded(proposal, as: id, item, present, ledger.ids, evidence, &agenda),
                 spendsBudget(on: entry, as: id, item, ledger, evidence, &agenda.queue)
             else { return [] }
-            if evidence.settings.writes { noteWrite(of: id, item, &ledger, evidence, &agenda) }
-            let main = evidence.packets.repair(of: entry, item.reason)
+            if evidence.settings.writes || proposal.exception == .order {
+                noteWrite(of: id, item, &ledger, evidence, &agenda)
+            }
             return writes.map { write in
-                let subject = write.record.key == entry.key ? main.subject : evidence.packets.subject(of: write.record)
-                var repair = Repair(write.removes ? .remove : main.action, subject, item.reason, origin: main.origin)
-                repair.justification = justification
-                repair.packets = write.packets
-                return (ledger.ids.id(of: write.record.key), repair)
+                let repair = evidence.packets.repair(write, item.reason, origin: entry.knownOrigin, justification)
+                return (ledger.ids.id(of: write.source.key), repair)
             }
         }
     }
 
-    /// Returns the writes that pass the guard; nil if the record is held back. The refused delete of a twin holds nothing up.
+    /// Returns the writes that pass the guard; nil if the record is held back.
     private func guarded(
-        _ writes: [Write], of entry: LedgerEntry, as id: RecordID, _ item: RepairQueue.Item,
-        _ justification: Justification, _ present: Present, _ evidence: Evidence, _ agenda: inout Agenda
-    ) -> [Write]? {
-        let verdicts = writes.map {
-            WriteGuard(
-                present: present, answers: agenda.inquiry.answers, ignoredRule: evidence.settings.ignoredGuardRule
-            )
-            .verdict(on: $0, from: entry.origin, justification)
-        }
-        for case (let write, .refuse(let restraint)) in zip(writes, verdicts) where write.record.key == entry.key {
-            if item.isShown || restraint.isTransient || restraint == .contradicted {
-                agenda.queue.hold(id, item, because: restraint)
-            }
-            return nil
-        }
-        let questions = verdicts.flatMap { if case .ask(let questions) = $0 { questions } else { [Question]() } }
-        guard questions.isEmpty else {
+        _ proposal: Proposal, as id: RecordID, _ item: RepairQueue.Item, _ present: Present, _ ids: RecordIDs,
+        _ evidence: Evidence, _ agenda: inout Agenda
+    ) -> [GuardedWrite]? {
+        var holdings = exchange(&agenda.holdings, with: Holdings())
+        let sources = WriteGuard.Sources(
+            answer: { [answers = agenda.inquiry.answers] in answers[$0] },
+            ownRecords: {
+                holdings.records(around: $0, as: ids.id(of: $0), since: proposal.time.upperBound, evidence.clock)
+            })
+        let verdict = WriteGuard(present: present, format: evidence.packets, sources: sources).verdict(
+            onAtLeastTheStoreOf: proposal)
+        agenda.holdings = holdings
+        switch verdict {
+        case .pass(let writes): return writes
+        case .ask(let questions):
             agenda.inquiry.ask(questions, about: id, at: evidence.now)
             agenda.queue.hold(id, item, because: .awaitsWitness)
-            return nil
+        case .refuse(let restraint) where item.isShown || restraint.isTransient || restraint == .contradicted:
+            agenda.queue.hold(id, item, because: restraint)
+        case .refuse: break
         }
-        return zip(writes, verdicts).compactMap { $1 == .pass ? $0 : nil }
+        return nil
     }
 
     /// Returns false, and holds the record back, if its write would exceed the limit of removals.
@@ -119,15 +119,6 @@ struct RepairWriter: Sendable {
             if item.isShown { entry.attempts = min(entry.attempts + 1, WriteGate.attemptLimit) }
         }
         if item.isShown { agenda.snapshots.request([item.kind], for: .repair, at: evidence.now) }
-    }
-
-    /// Returns whether the servers have replicated a doubtful removal, and a simultaneous repair has brought the record back.
-    private static func hasUndoneRemoval(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
-        guard entry.state == .abandoned, evidence.isFresh(entry), entry.isOvertaken else { return false }
-        let twin = ledger.twins(of: entry.version).first { $0.state != .live && abs($0.time - entry.time) <= 1 }
-        guard let removal = entry.isTimeout ? entry : twin else { return false }
-        guard let peer = evidence.peers[removal.origin], let outage = peer.latestOutage else { return true }
-        return peer.link.delivers && evidence.clock.time(of: outage.upperBound) < entry.time + LedgerEntry.tolerance
     }
 
     /// Returns whether a write takes a record out of service that the server probably has, and that the operator has not named.

@@ -1,7 +1,7 @@
-/// Applies the five rules to one write of a record. It proposes the write to the ``WriteGuard``.
+/// Decides whether the logs justify the write of a record, and proposes that to the ``WriteGuard``.
 struct WriteGate {
     enum Verdict {
-        case write(Justification, [Write])
+        case write(Justification, Proposal)
         case leave(Restraint)
     }
 
@@ -27,30 +27,43 @@ struct WriteGate {
 
     var verdict: Verdict {
         if entry.state == .abandoned { return .leave(entry.isTimeout ? .timeout : policy.contradiction) }
+        guard !cause.isUnreadable else { return .leave(.unreadable) }
         guard let writes = policy.writes(for: entry, cause, ledger, evidence) else { return .leave(.ambiguous) }
         // The server has just sent this call, and the packet only keeps its sync from dropping it.
         if cause.reason == .protected {
             return evidence.hasRestarted(since: entry)
-                ? .leave(.noHolder) : .write(.held(by: evidence.node), writes)
+                ? .leave(.noHolder) : propose(writes, .held(by: evidence.node), as: .ownCall)
         }
         if let restraint = obstacleOfServer { return .leave(restraint) }
-        if evidence.isOrder(entry) { return .write(.order(following: entry.origin), writes) }
+        if evidence.isOrder(entry) { return propose(writes, .order(following: entry.origin), as: .order) }
         if let restraint = doubt ?? policy.objection(to: entry, cause, ledger, evidence) {
             return .leave(restraint == .ownerLacks && justification == nil && !mayFindHolder ? .noHolder : restraint)
         }
         guard let justification else { return .leave(mayFindHolder ? .awaitsLog : .noHolder) }
-        return .write(justification, writes)
+        let completesSync = evidence.syncs.unfinished[kind] != nil && cause.reason == .restored
+        return propose(
+            writes, justification, as: justification == .restore ? .restore : completesSync ? .failedSync : nil)
+    }
+
+    private func propose(_ parts: [Proposal.Part], _ justification: Justification, as exception: Proposal.Exception?)
+        -> Verdict
+    {
+        let own = parts.filter { $0.source.key == parts.first?.source.key }
+        var proposal = Proposal(parts: own, origin: entry.origin, time: entry.time...entry.latestTime)
+        proposal.twins = parts.filter { $0.source.key != parts.first?.source.key }
+        proposal.holder = justification.holder
+        proposal.exception = exception
+        return .write(justification, proposal)
     }
 
     /// Whether the server's lack of a live record can be an end that no log has. The entry must then be abandoned.
     var isContradicted: Bool {
-        guard evidence.follows(.serversHoldTheTruth), policy.canEndUnseen(entry, evidence) else { return false }
-        // A server that cannot read the packet has never had the record.
-        if evidence.own.blindUntil > confirmedAt, entry.wasOnServer || evidence.packets.isRead(entry.version) {
-            let outage = evidence.page(of: entry.origin)?.testimony?.outage
-            if entry.wasOnServer || outage?.contains(entry.time) != true { return true }
-        }
-        return hasVanished && evidence.gaps.latest > confirmedAt && !(restoresAll && isRestorable)
+        let outage = evidence.page(of: entry.origin)?.testimony.outage
+        // A server that cannot read the packet, or that was out of its origin's reach, has never had the record.
+        let canHaveArrived = evidence.packets.isRead(entry.version) && outage?.contains(entry.time) != true
+        let canHaveEndedHere = evidence.own.blindUntil > confirmedAt && (entry.wasOnServer || canHaveArrived)
+        let canHaveEndedElsewhere = hasVanished && evidence.gaps.latest > confirmedAt && !(restoresAll && isRestorable)
+        return (canHaveEndedHere || canHaveEndedElsewhere) && policy.canEndUnseen(entry, evidence)
     }
 
     /// Whether the running server has had the record, so that a removal can explain its lack.
@@ -71,14 +84,14 @@ struct WriteGate {
         return evidence.now - (entry.writtenAt ?? 0) < (entry.attempts == 1 ? 2000 : 6000) ? .awaitsRetry : nil
     }
 
-    /// The evidence that is still to come, and may speak against the write.
+    /// The evidence that is still to come, and may show that a record has ended in a gap.
     private var doubt: Restraint? {
-        guard evidence.follows(.restraintInDoubt) else { return nil }
-        if evidence.isUnlogged(kind) { return .unlogged }
-        let isPending = evidence.firstPage { evidence.isPending($1.check(of: kind), since: confirmedAt) } != nil
-        if isPending || evidence.own.blindUntil > max(confirmedAt, evidence.checkedAt(kind)) { return .awaitsSnapshot }
-        if restoresAll, evidence.hasRestarted(since: entry) { return nil }
-        if evidence.isPending(evidence.check(of: kind), since: confirmedAt) { return .awaitsSnapshot }
+        guard !evidence.isUnlogged(kind) else { return .unlogged }
+        let isRestored = restoresAll && evidence.hasRestarted(since: entry)
+        let awaitsPeer = evidence.firstPage { evidence.isPending($1.check(of: kind), since: confirmedAt) } != nil
+        let wasBlind = evidence.own.blindUntil > max(confirmedAt, evidence.checkedAt(kind))
+        let awaitsOwn = !isRestored && evidence.isPending(evidence.check(of: kind), since: confirmedAt)
+        guard !awaitsPeer, !wasBlind, !awaitsOwn else { return .awaitsSnapshot }
         let mayBeRemoved = entry.state == .live && hasVanished && cause.reason != .outdated && !restoresAll
         let lacksLog = evidence.unheardUntil > confirmedAt || !cause.isFresh && evidence.mayGetUnloggedPackets
         return mayBeRemoved && lacksLog ? .awaitsLog : nil
@@ -86,11 +99,7 @@ struct WriteGate {
 
     private var justification: Justification? {
         // No gap can undo the end of a version, and the packet removes no version that the logs lack.
-        guard entry.state == .live else {
-            if entry.isFound { return .held(by: entry.origin) }
-            // A sync has brought the record back, so no server can confirm its end.
-            return evidence.isLostInRestart(entry) && policy.isRestorable(entry, evidence) ? .restore : .loggedEnd
-        }
+        guard entry.state == .live else { return .loggedEnd }
         // The peers know nothing of a found record. The record replaces their copy only if the own server got no sync.
         let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
         if !entry.isFound || lacksSync,
@@ -100,7 +109,7 @@ struct WriteGate {
         }
         let hearsOrigin = evidence.peers[entry.origin].map(evidence.isCurrent) ?? true
         let isComplete = hearsOrigin && max(evidence.gaps.latest, evidence.unheardUntil) <= confirmedAt
-        if isComplete || !evidence.follows(.serversHoldTheTruth) { return .completeLogs }
+        if isComplete { return .completeLogs }
         guard isRestorable, evidence.gaps.latest > confirmedAt || !hearsOrigin else { return nil }
         if restoresAll { return .restore }
         // A server that has kept running would have supplied a found record by its sync.
@@ -109,14 +118,14 @@ struct WriteGate {
 
     /// Whether the server of a peer has run since the entry was confirmed.
     private var hasSurvivor: Bool {
-        evidence.firstPage { $1.testimony?.serverAge ?? $1.listenedFor > evidence.now - confirmedAt } != nil
+        evidence.firstPage { $1.testimony.serverAge > evidence.now - confirmedAt } != nil
     }
 
     /// Whether the answer of a peer, or a setting of the own server, is still unknown.
     private var mayFindHolder: Bool {
         !evidence.hearsAllPeers || kind == .contact && evidence.traits.loadsContacts == nil
             || evidence.firstPage { _, page in
-                page.testimony != nil && page.check(of: kind).map { evidence.isPending($0) } ?? true
+                page.check(of: kind).map { evidence.isPending($0) } ?? true
             } != nil
     }
 }

@@ -1,3 +1,10 @@
+/// What a server has of one record and of its group.
+struct OwnRecords {
+    var record: RecordVersion?
+    /// The other contacts of the AoR.
+    var siblings: [RecordVersion.Key] = []
+}
+
 /// What the own server holds now, as its latest snapshot and its latest packets show. It answers the claims of guards (HE-50).
 ///
 /// It keeps both only for some seconds, and takes packets only while questions are likely.
@@ -24,7 +31,7 @@ struct Holdings: Sendable {
     private var sweptAt = Uptime.distantPast
 
     /// The maximum number of changes in a generation.
-    private static let changeLimit = 200_000
+    private static let changeLimit = 400_000
 
     var isReading: Bool { reading != nil }
 
@@ -39,6 +46,12 @@ struct Holdings: Sendable {
         guard isReading || !snapshots.isEmpty || uptime - askedAt < Periods.probingRound else { return }
         if changes.newer.count >= Self.changeLimit { forget() }
         changes.newer[id] = (version, uptime)
+        changes.newer[Self.id(ofGroupOf: id)] = (nil, uptime)
+    }
+
+    /// Returns the id under which the latest change of any record in a group is kept.
+    private static func id(ofGroupOf id: RecordID) -> RecordID {
+        RecordID(group: id.group, record: .max)
     }
 
     mutating func beginReading(of kinds: [Kind], at uptime: Uptime) { reading = (kinds, uptime) }
@@ -66,28 +79,45 @@ struct Holdings: Sendable {
     mutating func sweep(at uptime: Uptime) {
         guard uptime - sweptAt >= 1000 else { return }
         sweptAt = uptime
-        if !snapshots.isEmpty { snapshots = snapshots.filter { $1.validUntil >= uptime } }
-        if !neededAt.isEmpty { neededAt = neededAt.filter { uptime - $1 < Periods.staleLog } }
+        snapshots = snapshots.filter { $1.validUntil >= uptime }
+        neededAt = neededAt.filter { uptime - $1 < Periods.staleLog }
         let oldest = snapshots.values.reduce(reading?.start ?? uptime) { min($0, $1.start) }
         if changes.time < min(oldest, uptime + -Periods.staleLog) { changes = (changes.newer, uptime, [:]) }
     }
 
-    /// Returns whether a claim is true, and the version on the server; nil until a snapshot has shown that.
-    mutating func check(_ asked: AskedClaim, as id: RecordID, _ clock: ClusterClock) -> (
-        isTrue: Bool, record: RecordVersion?
-    )? {
+    /// Returns whether a claim is true; nil until a snapshot has shown that.
+    mutating func check(_ asked: AskedClaim, as id: RecordID, _ clock: ClusterClock) -> Bool? {
         let kind = asked.claim.key.group.kind
         askedAt = clock.uptime
         if let (version, time) = latest(id, kind, at: clock.uptime) {
-            let record = version.flatMap {
-                $0.isRemoval || $0.expires != 0 && $0.expires <= clock.unixSeconds ? nil : $0
-            }
             // The packets of other servers do not reach the agent, and can have brought the state since.
-            let isTrue = asked.claim.isTrue(of: record)
-            if isTrue || clock.time(of: time) >= min(asked.since, clock.now) { return (isTrue, record) }
+            let isTrue = asked.claim.isTrue(of: version.flatMap { $0.isValid(at: clock.unixSeconds) ? $0 : nil })
+            if isTrue || clock.time(of: time) >= min(asked.since, clock.now) { return isTrue }
         }
         neededAt[kind] = clock.uptime
         return nil
+    }
+
+    /// Returns what the server has of a record and of its group; nil until a snapshot has shown that.
+    /// - Parameter time: the time of the change in question. Only a later snapshot shows that the server lacks the record.
+    mutating func records(
+        around key: RecordVersion.Key, as id: RecordID, since time: ClusterTime, _ clock: ClusterClock
+    )
+        -> OwnRecords?
+    {
+        let kind = key.group.kind
+        askedAt = clock.uptime
+        if let record = latest(id, kind, at: clock.uptime)?.version, record.isValid(at: clock.unixSeconds) {
+            return OwnRecords(record: record)
+        }
+        // A change of the group since the snapshot makes this nil.
+        let shownAt = latest(Self.id(ofGroupOf: id), kind, at: clock.uptime)?.time
+        guard let shownAt, clock.time(of: shownAt) >= min(time, clock.now), let snapshot = snapshots[kind] else {
+            neededAt[kind] = clock.uptime
+            return nil
+        }
+        let contacts = snapshot.records.contacts(inGroupOf: id).filter { $0.isValid(at: clock.unixSeconds) }
+        return OwnRecords(siblings: contacts.map(\.key).filter { $0.group == key.group })
     }
 
     private func latest(_ id: RecordID, _ kind: Kind, at uptime: Uptime) -> Change? {

@@ -9,29 +9,22 @@ struct Question: Hashable, Sendable {
     }
 }
 
-/// What an agent has said of a claim.
-struct Answer: Sendable {
-    let isTrue: Bool
-    /// The sharing tag of the call, if the own server was asked.
-    var tag: String?
-}
-
 /// The answers that still count.
 struct Answers: Sendable {
-    private var all: [Question: (answer: Answer, until: Uptime)] = [:]
+    private var all: [Question: (isTrue: Bool, until: Uptime)] = [:]
 
-    subscript(question: Question) -> Answer? { all[question]?.answer }
+    subscript(question: Question) -> Bool? { all[question]?.isTrue }
 
     var isEmpty: Bool { all.isEmpty }
 
     /// A yes permits a write, so it counts only for a second. A no may wait for the other answers about its record.
-    fileprivate mutating func add(_ answer: Answer, to question: Question, at uptime: Uptime) {
-        all[question] = (answer, uptime + (answer.isTrue ? LedgerEntry.tolerance : Periods.transit))
+    fileprivate mutating func add(_ isTrue: Bool, to question: Question, at uptime: Uptime) {
+        all[question] = (isTrue, uptime + (isTrue ? LedgerEntry.tolerance : Periods.transit))
     }
 
     mutating func dropOutdated(at uptime: Uptime) { if !isEmpty { all = all.filter { $1.until >= uptime } } }
 
-    mutating func drop(of node: Int32) { if !isEmpty { all = all.filter { $0.key.node != node } } }
+    mutating func drop(of node: Int32) { all = all.filter { $0.key.node != node } }
 }
 
 /// The questions of the ``WriteGuard`` that wait for an answer, and the answers (HE-50).
@@ -80,17 +73,17 @@ struct Inquiry: Sendable {
     }
 
     /// Takes an answer, and returns the records that have waited for it.
-    mutating func take(_ answer: Answer, to number: Int32, of node: Int32, at uptime: Uptime) -> [RecordID] {
+    mutating func take(_ isTrue: Bool, to number: Int32, of node: Int32, at uptime: Uptime) -> [RecordID] {
         guard let asked = open[number], asked.question.node == node else { return [] }
         open[number] = nil
         numbers[asked.question] = nil
-        answers.add(answer, to: asked.question, at: uptime)
+        answers.add(isTrue, to: asked.question, at: uptime)
         return asked.records
     }
 
     /// Returns whether a peer has compared or corrected its server since its last page. Its answers are then dropped.
     mutating func noteChanges(in page: LedgerPage, of node: Int32) -> Bool {
-        guard let testimony = page.testimony else { return false }
+        let testimony = page.testimony
         let former = changes[node] ?? (0, 0)
         let horizon = max(testimony.checks.values.lazy.map(\.time).max() ?? 0, former.horizon)
         guard (horizon, testimony.correctedAt) != former else { return false }

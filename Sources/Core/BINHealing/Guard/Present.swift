@@ -1,45 +1,63 @@
-/// The facts on which the ``WriteGuard`` decides: the owners of the sharing tags, the disabled links, and the agents in reach.
-struct Present {
-    let node: Int32
-    /// The servers that have each sharing tag of the cluster; nil until the own server has listed its tags.
-    private let tags: [String: Set<Int32>]?
-    /// Whether the cluster has one tag, and only the own host has the floating address. Phones then talk to this server.
-    let hasOnlyAddress: Bool
-    private let disabled: Set<Int32>
-    /// The peers whose agents answer questions, each with the kinds of which its server gives snapshots.
-    private let answering: [(node: Int32, kinds: Set<RecordVersion.Kind>)]
+/// The facts on which the ``WriteGuard`` decides. None of them comes from a log of changes.
+struct Present: Sendable {
+    typealias Kind = RecordVersion.Kind
 
-    init(_ evidence: Evidence) {
-        let uptime = evidence.clock.uptime
-        var tags = Dictionary(uniqueKeysWithValues: evidence.tags.all.map { ($0, Set<Int32>()) })
-        var answering: [(node: Int32, kinds: Set<RecordVersion.Kind>)] = []
-        for tag in evidence.tags.owned(at: uptime) { tags[tag, default: []].insert(evidence.node) }
-        for peer in evidence.peers.all.keys.sorted() {
-            guard let page = evidence.page(of: peer), let testimony = page.testimony else { continue }
-            for tag in testimony.tenures.keys where page.owns(tag) { tags[tag, default: []].insert(peer) }
-            if testimony.answers { answering.append((peer, Set(testimony.checks.keys))) }
-        }
-        node = evidence.node
-        let peersHaveAddresses = Set(
-            evidence.peers.all.keys.compactMap { evidence.page(of: $0)?.testimony?.hasAddresses })
-        hasOnlyAddress = tags.count == 1 && evidence.traits.hasAddresses == true && peersHaveAddresses == [false]
-        self.tags = evidence.tags.areKnown ? tags : nil
-        self.answering = answering
-        disabled = Set(evidence.peers.all.filter { $1.hasDisabledLink(at: uptime) }.keys)
+    /// The latest known state of one server. A server that is out of reach keeps its tags and addresses.
+    struct Server: Sendable {
+        var tags: Set<String> = []
+        /// Whether its host has each address on which it listens; nil if that is unknown.
+        var hasAddresses: Bool?
+        /// The kinds of records about which it can be asked now.
+        var answers: Set<Kind> = []
     }
 
+    /// The server that would get the write.
+    let node: Int32
+    let unixSeconds: Int64
+    /// All servers, including ``node``.
+    var servers: [Int32: Server] = [:]
+    /// The sharing tags of the cluster; nil until the server has listed them.
+    var tags: Set<String>?
+    var hasFloatingAddress = false
+    var disabledLinks = DisabledLinks()
+    var traits = ServerTraits()
+
+    /// Whether all servers take requests side by side: the cluster has no floating address, and no tag or several.
+    var isActive: Bool { !hasFloatingAddress && tags?.count != 1 }
     var hasSeveralTags: Bool { tags?.count ?? 0 > 1 }
 
-    /// Returns the servers that own a record; nil while that is unknown. Two own it if both have its tag.
-    func owners(of kind: RecordVersion.Kind, withTag tag: String?) -> Set<Int32>? {
-        guard kind == .contact || kind == .dialog else { return [] }
-        guard let tags else { return nil }
-        return tags.count == 1 ? tags.values.first : tag.flatMap { tags[$0] } ?? []
+    /// Returns the servers that serve a record. All others are its backups.
+    /// - Parameter tag: the sharing tag of a call.
+    func serving(tag: String?) -> [Int32] {
+        let ownTag = hasSeveralTags ? tag : nil
+        if ownTag == nil, isActive { return servers.keys.sorted() }
+        return servers.filter { _, server in
+            let hasTag = ownTag.map(server.tags.contains) ?? !server.tags.isEmpty
+            let hasAddress = hasFloatingAddress && server.hasAddresses == true
+            return hasTag || hasAddress
+        }.keys.sorted()
     }
 
-    /// Returns the peers that can tell what their servers hold.
-    func witnesses(of kind: RecordVersion.Kind) -> [Int32] { answering.filter { $0.kinds.contains(kind) }.map(\.node) }
+    func canAsk(_ node: Int32, about kind: Kind) -> Bool { servers[node]?.answers.contains(kind) ?? false }
+}
 
-    /// - Parameter peer: 0 for an unknown node, which may be behind any link.
-    func hasDisabledLink(to peer: Int32) -> Bool { peer == 0 ? !disabled.isEmpty : disabled.contains(peer) }
+extension Present {
+    init(_ evidence: Evidence) {
+        self.init(node: evidence.node, unixSeconds: evidence.clock.unixSeconds)
+        servers[node] = Server(
+            tags: evidence.tags.owned(at: evidence.clock.uptime), hasAddresses: evidence.traits.hasAddresses,
+            answers: Set(evidence.settings.kinds.filter { evidence.syncs[$0] == .complete }))
+        var known = evidence.tags.all.union(servers[node]?.tags ?? [])
+        for (peer, log) in evidence.peers.all {
+            guard let page = log.page else { continue }
+            let owned = Set(page.testimony.tenures.keys.filter(page.owns))
+            let kinds = evidence.isCurrent(log) ? Set(page.testimony.checks.keys) : []
+            servers[peer] = Server(tags: owned, hasAddresses: page.testimony.hasAddresses, answers: kinds)
+            known.formUnion(owned)
+        }
+        tags = evidence.tags.areKnown ? known : nil
+        hasFloatingAddress = evidence.hasFloatingAddress
+        disabledLinks = evidence.disabledLinks
+        traits = evidence.traits
+    }
 }

@@ -135,10 +135,10 @@ struct Ledger: Sendable {
 
     /// Removes the contacts that a later one with the same URI has replaced (HE-8).
     private mutating func removeTwins(of entry: LedgerEntry) -> [RecordID] {
-        var twins = twins(of: entry.version)
-        guard !twins.isEmpty else { return [] }
-        twins.append(entry)
-        guard let latest = twins.max(by: { $0.overruledAt < $1.overruledAt }) else { return [] }
+        let others = twins(of: entry.version)
+        guard !others.isEmpty, case let twins = others + [entry],
+            let latest = twins.max(by: { $0.overruledAt < $1.overruledAt })
+        else { return [] }
         let end = latest.overruledAt
         return twins.filter { $0.state != .removed && $0.latestTime < end && $0.key != latest.key }.map { twin in
             var removal = twin.ended(.replaced(by: latest))
@@ -147,15 +147,10 @@ struct Ledger: Sendable {
         }
     }
 
-    /// Tells all agents that the present state of a record is not known (HE-16).
+    /// Tells all agents that the present state of a live record is not known (HE-16).
     /// - Parameter time: the time up to which the record can have changed.
     mutating func abandon(_ entry: LedgerEntry, at time: ClusterTime = 0) {
         var entry = entry
-        // Readers refuse a log in which another state has the packet of a removal.
-        if entry.version.isRemoval {
-            guard let placeholder = entries.packets.placeholder(for: entry.version) else { return }
-            entry.version = placeholder
-        }
         entry.state = .abandoned
         entry.time = max(entry.isFound ? 0 : entry.time + 1, time)
         entry.slack = 0

@@ -7,10 +7,6 @@ extension LedgerEntry {
         case replaced(by: LedgerEntry)
         /// The server has a push contact under an earlier URI (HE-14).
         case outdatedCopy(of: LedgerEntry)
-        /// The owner of the call's sharing tag has logged all its calls, but not this one (HE-4).
-        case unknownToOwner(Int32)
-        /// A removal was withheld as a timeout, and later evidence shows that it counts (HE-37).
-        case noTimeout
         /// The server that the operator has named as right lacks the record (HE-42).
         case ordered
     }
@@ -29,10 +25,7 @@ extension LedgerEntry {
         case .outdatedCopy(let twin):
             removal.origin = twin.origin
             removal.isMissing = true
-        case .unknownToOwner(let owner):
-            removal.origin = owner
-            removal.isFound = true
-        case .noTimeout, .ordered: break
+        case .ordered: break
         }
         return removal
     }

@@ -35,8 +35,7 @@ struct LedgerEntry: Hashable, Sendable {
     var isContested = false
     /// Whether the server probably has no version of the record at all.
     var isAbsent = false
-    /// Whether the identity of the record is in doubt. The server has inserted a contact beside twins, and no snapshot has shown yet
-    /// whether it keeps them. Or two dialogs have this key.
+    /// Whether two dialogs have this key, so that no packet can name one of them.
     var isOnTrial = false
     /// The time of the latest confirmation, once a snapshot has shown a difference; 0 if the server never had the record.
     var seenAt: ClusterTime = 0
@@ -62,12 +61,13 @@ struct LedgerEntry: Hashable, Sendable {
 
     var key: RecordVersion.Key { version.key }
     var latestTime: Int64 { time + slack }
+    var knownOrigin: Int32? { isFound || origin == 0 ? nil : origin }
 
     /// Whether the own server has probably had a version of the record.
     var wasOnServer: Bool { !isAbsent || seenAt > 0 }
 
-    /// Whether the entry is on trial, or live and perhaps not on the server.
-    var isUnsettled: Bool { isOnTrial || isMissing && state == .live }
+    /// Whether the entry is live, and perhaps not on the server.
+    var isUnsettled: Bool { isMissing && state == .live }
 
     /// Whether the latest repair was written when this change had already happened.
     var isOvertaken: Bool { writtenAt.map { time - $0 < 100 } == true }
@@ -134,20 +134,9 @@ struct LedgerEntry: Hashable, Sendable {
             }
         } else if winner.isOrdered {
             // The operator overrules the CSeqs.
-        } else if winner.state == .abandoned, !winner.isTimeout, loser.state == .removed,
-            loser.version.sequence >= winner.version.sequence,
-            winner.time > loser.latestTime + Self.tolerance + 1
-        {
-            // The log has the end that a snapshot could only suggest.
-            result = loser
         } else if winner.isAdopted, !loser.isAdopted, loser.state != .abandoned, loser.covers(winner.version) {
             // The server had got this version from another one.
             result = loser
-        } else if loser.mayFollow(winner) {
-            result = loser.state == .live ? loser : winner
-            result.state = .abandoned
-            result.time = winner.time + 1
-            result.slack = 0
         } else if loser.disproves(winner) {
             result = loser
             (result.origin, result.time) = (0, winner.time + 1)
@@ -172,21 +161,6 @@ struct LedgerEntry: Hashable, Sendable {
     }
 
     private func isResumed(by live: LedgerEntry) -> Bool { live.time > time && live.version.sequence > highestSequence }
-
-    /// Returns whether nothing tells the order of a registration and a removal, of which this one has the earlier time.
-    private func mayFollow(_ other: LedgerEntry) -> Bool {
-        guard version.kind == .contact, other.time <= latestTime + Self.tolerance else { return false }
-        switch (state, other.state) {
-        case (.removed, .live):
-            // A program can publish a contact again with the same CSeq. With the default of 1, that is likelier than a wrong order.
-            let isRepeated = version.sequence == other.version.sequence && version.sequence > 1
-            return origin != other.origin
-                && (other.time < latestTime ? version.sequence < other.version.sequence : isRepeated)
-        // A removal has the CSeq that its server had stored, which a partition can leave behind.
-        case (.live, .removed): return version.sequence > other.version.sequence && other.time <= latestTime
-        default: return false
-        }
-    }
 
     /// Returns whether the CSeqs show that this contact is the later one, although its time is a little earlier.
     private func disproves(_ other: LedgerEntry) -> Bool {

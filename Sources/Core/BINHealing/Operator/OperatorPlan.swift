@@ -1,6 +1,6 @@
 package import BINMessages
 
-/// The repairs that make servers equal to the one that an operator has named as right (HE-42).
+/// The repairs that make servers equal to the one that an operator has named as right (HE-42), or to those that serve (HE-54).
 package struct OperatorPlan: Sendable {
     /// One record that differs.
     private struct Order {
@@ -10,16 +10,25 @@ package struct OperatorPlan: Sendable {
 
     /// The number of records that are left alone, because a log has a later change of them, or no page can hold them.
     package private(set) var skipped = 0
+    /// The number of records that are left alone, because a server has a form of them that cannot be read.
+    package var unreadable: Int { unreadableIDs.count }
+    private var unreadableIDs: Set<RecordID> = []
     private var orders: [RecordID: Order] = [:]
-    private let node: Int32
-    private let reference: ServerRecords
+    /// The records of the servers that can be right.
+    private let references: [Int32: ServerRecords]
+    /// Nil if the operator has named one server.
+    private let choice: ServingChoice?
     private let start: Instant
 
     /// - Parameter start: a time before all snapshots.
     package init(following node: Int32, _ records: ServerRecords, since start: Instant) {
-        self.node = node
+        self.init(following: nil, among: [node: records], since: start)
+    }
+
+    package init(following choice: ServingChoice?, among references: [Int32: ServerRecords], since start: Instant) {
+        self.choice = choice
+        self.references = references
         self.start = start
-        reference = records
     }
 
     package var repairs: [(node: Int32, repair: Repair)] {
@@ -35,18 +44,19 @@ package struct OperatorPlan: Sendable {
 
     /// Adds the differences of one more server.
     package mutating func compare(_ records: ServerRecords, of other: Int32, where isWanted: (Repair.Subject) -> Bool) {
-        let packets = reference.packets
-        for id in reference.allIDs + records.allIDs.filter({ !reference.has($0) }) {
-            let right = reference[id]
+        let packets = records.packets
+        for id in Set(references.values.flatMap(\.allIDs) + records.allIDs) {
+            let forms = references.mapValues { $0[id] }
             let held = records[id]
-            guard let version = right ?? held, !version.hasExpired(at: start.unixSeconds) else { continue }
-            if let right, let held {
-                if right.sequence == held.sequence, packets.route(of: right) == packets.route(of: held) { continue }
-            } else if version.kind == .gateway {
-                // Only a reload adds or removes a gateway.
-                continue
-            }
-            guard isWanted(packets.subject(of: version)), orders[id]?.repairs.last?.node != other else { continue }
+            if ([held] + forms.values).contains(where: { $0?.isUnreadable == true }) { unreadableIDs.insert(id) }
+            let chosen = choice.map { $0.rightServer(among: forms) } ?? references.keys.first
+            guard let node = chosen, node != other, !unreadableIDs.contains(id), let right = forms[node],
+                let version = right ?? held, !version.hasExpired(at: start.unixSeconds)
+            else { continue }
+            let isEqual = right?.sequence == held?.sequence && right.map(packets.route) == held.map(packets.route)
+            // Only a reload adds or removes a gateway.
+            let isFixed = version.kind == .gateway && (right == nil || held == nil)
+            guard !isEqual, !isFixed, isWanted(packets.subject(of: version)) else { continue }
             var order = orders[id] ?? Order(entry: LedgerEntry(version, origin: node, time: 0))
             if right == nil { order.entry = order.entry.ended(.ordered) }
             order.entry.highestSequence = max(order.entry.highestSequence, held?.sequence ?? 0)

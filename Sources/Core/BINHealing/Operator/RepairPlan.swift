@@ -1,5 +1,5 @@
 package import BINMessages
-import BINWire
+package import BINWire
 
 /// The repairs that are safe without a log, and the differences that remain (Spec/extensions/healing.md, HE-25).
 package struct RepairPlan: Sendable {
@@ -8,7 +8,14 @@ package struct RepairPlan: Sendable {
         package let packets: RecordPackets
         package var earlier: [RecordVersion] = []
         package var records: [RecordVersion] = []
+        /// The sharing tags that the server knows, and those that it has.
+        package var tags: Set<String> = []
         package var activeTags: Set<String> = []
+        /// The addresses at which it takes SIP; nil if they are unknown.
+        package var addresses: Set<IPAddress>?
+        /// The nodes that an operator has disabled on it.
+        package var disabledPeers: Set<Int32> = []
+        package var traits = ServerTraits()
         /// The Unix time at which it started; nil if that is unknown.
         package var start: Int64?
 
@@ -31,9 +38,15 @@ package struct RepairPlan: Sendable {
         case ambiguous
     }
 
+    package enum Reason: Hashable, Sendable {
+        case doubt(Doubt)
+        /// The guard has refused the repair.
+        case restraint(Restraint)
+    }
+
     package struct Difference: Hashable, Sendable {
         package let subject: Repair.Subject
-        package let doubt: Doubt
+        package let reason: Reason
         /// The nodes that have any form of the record.
         package let holders: [Int32]
     }
@@ -46,14 +59,16 @@ package struct RepairPlan: Sendable {
     /// The forms of one phone or call on each server, in the order of the servers.
     private typealias Forms = [[RecordVersion]]
     private let servers: [Server]
+    private var check: SyncGuard
     /// The records that the repairs copy from one server to another.
-    private var copies: [(record: RecordVersion, origin: Int32, target: RecordPackets)] = []
+    private var copies: [(record: RecordVersion, origin: Int32, target: Server)] = []
     /// The dialogs that share their Call-ID and tags with another one, because their call passes the cluster twice.
     private var spirals: Set<RecordVersion.Key> = []
 
     /// - Parameter split: the Unix time up to which the servers were equal; nil if that is unknown.
     package init(_ servers: [Server], split: Int64?, at now: Instant) {
         self.servers = servers
+        check = SyncGuard(servers, at: now.unixSeconds)
         var all: [RecordVersion.Key: Forms] = [:]
         var changing: Set<RecordVersion.Group> = []
         for (index, server) in servers.enumerated() {
@@ -68,7 +83,9 @@ package struct RepairPlan: Sendable {
         let calls = all.keys.filter { $0.group.kind == .dialog }
         let numbers = Dictionary(grouping: calls, by: \.group)
         spirals = Set(Dictionary(grouping: calls) { [$0.name, $0.instance] }.values.filter { $0.count > 1 }.joined())
-        let differing = all.filter { _, forms in Set(forms.map { Set($0.map(Mark.init)) }).count > 1 }
+        let differing = all.filter { _, forms in
+            Set(forms.map { Set($0.map(Mark.init)) }).count > 1 || forms.joined().contains(where: \.isUnreadable)
+        }
         let ordered = differing.map { key, forms in
             (
                 order: [key.group.kind.rawValue] + (key.group.kind == .contact ? key.group.name : []) + key.name, key,
@@ -78,6 +95,8 @@ package struct RepairPlan: Sendable {
         for (_, key, forms) in ordered.sorted(by: { $0.order.lexicographicallyPrecedes($1.order) }) {
             if changing.contains(key.group) {
                 changed += 1
+            } else if forms.joined().contains(where: \.isUnreadable) {
+                leave(forms, because: .restraint(.unreadable))
             } else if key.group.kind == .contact {
                 decide(contact: forms, split: split)
             } else if spirals.contains(key) && numbers[key.group]?.count != 1
@@ -102,12 +121,14 @@ package struct RepairPlan: Sendable {
         node: Int32, repair: Repair
     )] {
         let present = Set(records.lazy.map(\.key))
-        let removals = copies.filter { $0.origin == origin && !present.contains($0.record.key) }.map {
-            record, _, target in
-            (target.routing.destination, repair(.stale, record, from: origin, target))
+        let count = repairs.count
+        check.replaceRecords(of: origin, by: records)
+        for (record, _, target) in copies.filter({ $0.origin == origin && !present.contains($0.record.key) }) {
+            check.add(record, to: target.node)
+            let forms = servers.map { $0.node == target.node ? [record] : [] }
+            propose(Proposal(parts: [removal(of: record, on: target)], origin: origin), .stale, to: target, forms)
         }
-        repairs += removals
-        return removals
+        return Array(repairs[count...])
     }
 
     /// The part of a record that tells its versions apart on all servers.
@@ -153,12 +174,12 @@ package struct RepairPlan: Sendable {
         guard let origin = forms.firstIndex(where: { $0.contains(winner) }).map({ servers[$0].node }) else { return }
         for (server, held) in zip(servers, forms)
         where (adds || !held.isEmpty) && !held.map(Mark.init).contains(Mark(winner)) {
-            var repair = repair(held.isEmpty ? .missing : .outdated, winner, from: origin, server.packets)
-            repair.packets += held.filter { $0.key != winner.key }.compactMap {
-                server.packets.packet(removingContact: $0, upTo: $0.sequence, by: .names)
+            var proposal = Proposal(parts: [copy(of: winner, on: server)], origin: origin)
+            // Without these deletes, the server would have the phone twice.
+            proposal.parts += held.filter { $0.key != winner.key }.map { removal(of: $0, on: server) }
+            if propose(proposal, held.isEmpty ? .missing : .outdated, to: server, forms) {
+                copies.append((winner, origin, server))
             }
-            repairs.append((server.node, repair))
-            copies.append((winner, origin, server.packets))
         }
     }
 
@@ -169,32 +190,57 @@ package struct RepairPlan: Sendable {
         guard starts.allSatisfy({ $0 ?? .max <= time }) else { return leave(forms, .restarted) }
         for (server, held) in zip(servers, forms) {
             for record in held {
-                repairs.append((server.node, repair(.stale, record, from: servers[lacking[0]].node, server.packets)))
+                let proposal = Proposal(parts: [removal(of: record, on: server)], origin: servers[lacking[0]].node)
+                propose(proposal, .stale, to: server, forms)
             }
         }
     }
 
-    /// Returns the removal of a stale record, or the write of another one.
-    private func repair(_ reason: Repair.Reason, _ record: RecordVersion, from origin: Int32, _ packets: RecordPackets)
-        -> Repair
-    {
-        let match: RecordPackets.Match = spirals.contains(record.key) ? .asSent : .names
-        let packet =
-            switch (record.kind, reason) {
-            case (.contact, .stale): packets.packet(removingContact: record, upTo: record.sequence, by: match)
-            case (.contact, _): packets.packet(storingContact: record, by: match)
-            case (_, .stale): packets.packet(removingDialog: record, by: match)
-            default: packets.packet(storingDialog: record, overwrites: true, by: match)
-            }
-        var repair = Repair(reason == .stale ? .remove : .store, packets.subject(of: record), reason, origin: origin)
-        repair.justification = .held(by: origin)
-        repair.packets = packet.map { [$0] } ?? []
-        return repair
+    private func match(of record: RecordVersion) -> RecordPackets.Match {
+        spirals.contains(record.key) ? .asSent : .names
     }
 
-    private mutating func leave(_ forms: Forms, _ doubt: Doubt) {
+    private func copy(of record: RecordVersion, on server: Server) -> Proposal.Part {
+        let packet =
+            record.kind == .contact
+            ? server.packets.packet(storingContact: record, by: .names)
+            : server.packets.packet(storingDialog: record, overwrites: true, by: match(of: record))
+        var source = record
+        // A sync does not tell how its server has matched a contact, so the server's own mode decides.
+        source.matching = .inserted
+        return Proposal.Part(source: source, packets: [packet ?? []])
+    }
+
+    private func removal(of record: RecordVersion, on server: Server) -> Proposal.Part {
+        let packet =
+            record.kind == .contact
+            ? server.packets.packet(removingContact: record, upTo: record.sequence, by: .names)
+            : server.packets.packet(removingDialog: record, by: match(of: record))
+        return Proposal.Part(source: record, packets: [packet ?? []])
+    }
+
+    /// Adds the repairs that the guard passes, and returns whether it has done so.
+    @discardableResult
+    private mutating func propose(_ proposal: Proposal, _ reason: Repair.Reason, to server: Server, _ forms: Forms)
+        -> Bool
+    {
+        do throws(Restraint) {
+            repairs += try check.pass(proposal, to: server).map { write in
+                (server.node, server.packets.repair(write, reason, origin: proposal.origin, .held(by: proposal.origin)))
+            }
+            return true
+        } catch {
+            leave(forms, because: .restraint(error))
+            return false
+        }
+    }
+
+    private mutating func leave(_ forms: Forms, _ doubt: Doubt) { leave(forms, because: .doubt(doubt)) }
+
+    private mutating func leave(_ forms: Forms, because reason: Reason) {
         guard let record = forms.joined().first else { return }
         let holders = zip(servers, forms).filter { !$1.isEmpty }.map(\.0.node)
-        undecided.append(Difference(subject: servers[0].packets.subject(of: record), doubt: doubt, holders: holders))
+        let difference = Difference(subject: servers[0].packets.subject(of: record), reason: reason, holders: holders)
+        if undecided.last?.subject != difference.subject { undecided.append(difference) }
     }
 }

@@ -10,10 +10,10 @@ struct CachePolicy: RecordPolicy {
         return rest > 0 ? rest : nil
     }
 
-    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Write]? {
+    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Proposal.Part]? {
         let lifetime = Self.lifetime(of: entry, at: evidence.now)
         return evidence.packets.packet(settingKey: entry.version, lifetime: lifetime).map {
-            [Write(record: entry.version, removes: lifetime == nil, packets: [$0])]
+            [Proposal.Part(source: entry.version, packets: [$0])]
         }
     }
 
@@ -21,8 +21,6 @@ struct CachePolicy: RecordPolicy {
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _: Evidence) -> Restraint? {
         cause.isShown || cause.reason == .conflict && entry.isOvertaken ? nil : .operatorChange
     }
-
-    func canTimeOut(_: LedgerEntry?, _: Evidence) -> Bool { false }
 
     func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }
 

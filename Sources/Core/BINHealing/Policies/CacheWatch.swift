@@ -60,7 +60,9 @@ struct CacheWatch: Sendable {
             let isLate = texts.contains(id) && evidence.gaps.latest <= entry.time
             guard entry.isMissing && isOld || isRival || isLate, evidence.gaps.blind <= entry.time else {
                 // After a gap, the entry may be the outdated one. Otherwise the script has changed the key on this server alone.
-                if evidence.gaps.latest > entry.time, let whole = ledger[id] { ledger.abandon(whole) }
+                if entry.state == .live, evidence.gaps.latest > entry.time, let whole = ledger[id] {
+                    ledger.abandon(whole)
+                }
                 ledger.mark(id) { $0.noteSeen() }
                 continue
             }

@@ -6,21 +6,15 @@ struct CallPolicy: RecordPolicy {
     var contradiction: Restraint { .mayHaveEnded }
 
     /// A partition can give two dialogs one number (DL-40). A call that passes the cluster twice has two with the same names.
-    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]? {
-        func write(_ packet: [UInt8]) -> [Write] {
-            let tag = evidence.packets.call(entry.version)?.tag
-            return [Write(record: entry.version, removes: entry.state != .live, packets: [packet], tag: tag)]
-        }
-        var match = RecordPackets.Match.names
-        if evidence.follows(.exactWrites) {
-            if entry.isOnTrial { return nil }
-            if ledger.hasOtherPassage(of: entry.key) {
-                guard ledger.siblings(of: entry.key).allSatisfy({ $0.state == .removed && !$0.isMissing }) else {
-                    return nil
-                }
-                match = .asSent
-            }
-        }
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Proposal
+        .Part]?
+    {
+        func write(_ packet: [UInt8]) -> [Proposal.Part] { [Proposal.Part(source: entry.version, packets: [packet])] }
+        let hasOtherPassage = ledger.hasOtherPassage(of: entry.key)
+        let sharesNumber =
+            hasOtherPassage && ledger.siblings(of: entry.key).contains { $0.state != .removed || $0.isMissing }
+        guard !entry.isOnTrial, !sharesNumber else { return nil }
+        let match: RecordPackets.Match = hasOtherPassage ? .asSent : .names
         guard entry.state == .live else {
             return evidence.packets.packet(removingDialog: entry.version, by: match).map(write)
         }
@@ -44,11 +38,7 @@ struct CallPolicy: RecordPolicy {
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
         -> Restraint?
     {
-        // A delete by names could hit another passage of the call, which only the log of an unheard server has.
-        if entry.state == .removed, !cause.isShown, evidence.unheardUntil > evidence.checkedAt(.dialog) {
-            return .awaitsSnapshot
-        }
-        guard entry.state == .live, cause.reason != .outdated, evidence.follows(.timeoutsAreOpinions),
+        guard entry.state == .live, cause.reason != .outdated,
             let call = evidence.packets.call(entry.version), let tag = call.tag, let held = evidence.tags.active[tag]
         else { return nil }
         let confirmedAt = evidence.confirmedAt(entry)
@@ -56,7 +46,7 @@ struct CallPolicy: RecordPolicy {
         // A session is refreshed after half of its time (RFC 4028), and the owner may have refused that request.
         let isRefreshDue = entry.version.hasExpired(at: evidence.clock.unixSeconds + (evidence.now - entry.time) / 1000)
         if entry.isAbsent, isRefreshDue, hasSessionTimer(entry, evidence) { return .ownerLacks }
-        let rival = evidence.firstPage { $1.owns(tag) || $1.testimony?.tenures[tag]?.upperBound ?? 0 > confirmedAt }
+        let rival = evidence.firstPage { $1.owns(tag) || $1.testimony.tenures[tag]?.upperBound ?? 0 > confirmedAt }
         // The failed sync would have brought these calls.
         guard evidence.clock.time(of: held.since) > confirmedAt || rival != nil,
             evidence.syncs.unfinished[.dialog] == nil
@@ -64,13 +54,6 @@ struct CallPolicy: RecordPolicy {
         // A second owner would ping the call or let it time out, and then hang up.
         let isWatched = call.isPinged || hasSessionTimer(entry, evidence)
         return evidence.isFresh(entry) && !(entry.isAbsent && isWatched) ? nil : .ownerLacks
-    }
-
-    func canTimeOut(_ entry: LedgerEntry?, _ evidence: Evidence) -> Bool {
-        guard let entry, let call = evidence.packets.call(entry.version) else { return true }
-        // The server may have missed the refresh of another one.
-        return call.isPinged || entry.version.hasExpired(at: evidence.clock.unixSeconds)
-            || entry.origin != evidence.node && hasSessionTimer(entry, evidence)
     }
 
     private func hasSessionTimer(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool {

@@ -5,76 +5,50 @@ import BINWire
 struct ContactPolicy: RecordPolicy {
     var contradiction: Restraint { .mayHaveEnded }
 
-    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]? {
+    /// Returns whether a change of the own server replaces the twins of its contact: the other contacts of that phone (HE-8).
+    /// - Parameter known: the entry of the contact before the change.
+    static func replacesTwins(_ entry: LedgerEntry, after known: LedgerEntry?, _ evidence: Evidence) -> Bool {
+        let mayBeOnServer = evidence.traits.keepsTwins == nil ? known != nil : known?.state == .live
+        let isRefresh = entry.version.matching == .updated && mayBeOnServer
+        return entry.state == .live && !isRefresh && entry.version.replacesTwins(keepsTwins: evidence.traits.keepsTwins)
+    }
+
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> [Proposal.Part]?
+    {
         let packets = evidence.packets
         let match: RecordPackets.Match = usesParameters(entry, cause, ledger, packets) ? .asSent : .names
         let midRegistrar = evidence.registrar.midRegistrar
-        func removal(of gone: LedgerEntry, isLast: Bool? = nil) -> Write? {
+        func removal(of gone: LedgerEntry, isLast: Bool? = nil) -> Proposal.Part {
             let sequence = gone.highestSequence
-            let packet: [UInt8]?
-            if let midRegistrar {
-                let isLast =
-                    isLast ?? !ledger.siblings(of: gone.key).contains {
-                        $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
-                    }
-                packet = midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
-            } else {
-                packet = packets.packet(removingContact: gone.version, upTo: sequence, by: match)
+            guard let midRegistrar else {
+                let packet = packets.packet(removingContact: gone.version, upTo: sequence, by: match)
+                return Proposal.Part(source: gone.version, packets: [packet ?? []])
             }
-            let successor = successor(of: gone, beside: entry, ledger, evidence)
-            return packet.map {
-                Write(
-                    record: gone.version, removes: true, packets: [$0], successor: successor,
-                    bringsSuccessor: successor != nil && entry.state == .live)
-            }
+            let isLast =
+                isLast ?? !ledger.siblings(of: gone.key).contains {
+                    $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+                }
+            let packet = midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
+            return Proposal.Part(source: gone.version, packets: [packet ?? []])
         }
-        var all: [Write?] = []
+        guard entry.state == .live else { return [removal(of: entry)] }
         // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
         let replaces = cause.removesFirst && midRegistrar != nil
-        if replaces, cause.isDoubled, entry.state == .live {
-            return removal(of: entry, isLast: false).map { [$0] }
-        }
-        if entry.state == .removed || cause.removesFirst && !replaces {
-            all.append(removal(of: entry))
-        }
-        if entry.state == .live {
-            let flags = evidence.flagOrder ?? []
-            guard
-                let packet = packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces)
-            else { return nil }
-            all.append(Write(record: entry.version, removes: false, packets: [packet]))
-        }
+        if replaces, cause.isDoubled { return [removal(of: entry, isLast: false)] }
+        let flags = evidence.flagOrder ?? []
+        let store = packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces)
+        let former = cause.removesFirst && !replaces ? [removal(of: entry)] : []
         // A later packet of a server would change only one of two twins.
-        for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
-            all.append(removal(of: twin))
-        }
-        return all.compactMap(\.self)
-    }
-
-    /// Returns the later registration of the same phone that the server has after a removal, or gets with it.
-    /// - Parameter written: the entry whose write has that removal.
-    private func successor(of gone: LedgerEntry, beside written: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence)
-        -> RecordVersion?
-    {
-        if written.state == .live, written.key == gone.key { return written.version }
-        let stored =
-            written.state == .live
-            ? [written] : ledger.twins(of: gone.version).filter { $0.state == .live && !$0.isAbsent }
-        // Two phones can have one URI. They are the same phone only if the registration has replaced the other contact.
-        let earliest = gone.state == .removed ? max(gone.time, 1) : 1
-        return stored.first { later in
-            // Without the server's `matching_mode`, that is only a guess, unless the packet names a mode.
-            let isKnown =
-                evidence.traits.keepsTwins == false || ![.inserted, .updated].contains(later.version.matching)
-            return isKnown && later.overruledAt >= earliest && !later.version.hasExpired(at: evidence.clock.unixSeconds)
-        }?.version
+        let twins = match == .names ? displaced(by: entry, ledger, evidence).map { removal(of: $0) } : []
+        return former + [Proposal.Part(source: entry.version, packets: [store ?? []])] + twins
     }
 
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.
     private func displaced(by entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> [LedgerEntry] {
         let isUnlogged = entry.isFound || entry.slack > 0 || entry.time < evidence.gaps.latest
-        guard entry.state == .live, !entry.isOrdered, entry.overruledAt > 0 || isUnlogged && !evidence.keepsTwins
-        else { return [] }
+        let mayReplace = isUnlogged && evidence.traits.keepsTwins == false
+        guard !entry.isOrdered, entry.overruledAt > 0 || mayReplace else { return [] }
         return ledger.twins(of: entry.version).filter {
             !$0.isAbsent && ($0.state != .removed || $0.isMissing)
                 && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
@@ -98,36 +72,22 @@ struct ContactPolicy: RecordPolicy {
     {
         guard evidence.registrar.sendsContacts else { return evidence.traits.isFederated ? .unlogged : .awaitsLog }
         let twins = ledger.twins(of: entry.version)
-        // A snapshot must first show which of them the server keeps without any repair.
-        if entry.isOnTrial || twins.contains(where: \.isOnTrial) { return .awaitsSnapshot }
-        let others = twins.filter { $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds) }
         guard entry.state == .live else {
-            // An outdated contact may still reach the phone.
-            let isLast = !entry.version.isRemoval && !others.isEmpty && others.allSatisfy(\.isAbsent)
-            return isLast && evidence.settings.writes ? .awaitsReplacement : nil
+            // A replaced contact still reaches its phone, so it stays until the write of its replacement removes it.
+            let awaitsReplacement = !entry.version.isRemoval && twins.contains { $0.state == .live && $0.isAbsent }
+            return awaitsReplacement && evidence.settings.writes ? .awaitsReplacement : nil
         }
-        if twins.contains(where: { $0.version.isRemoval && $0.overruledAt > entry.time }) { return .mayHaveEnded }
-        // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
-        let replaces = evidence.traits.keepsTwins == false || entry.overruledAt > 0
+        // Without the `matching_mode`, a twin may be another phone or a former contact of this one.
+        let mayBeDoubled =
+            evidence.traits.keepsTwins == nil && entry.version.matching != .keeps && entry.isAbsent
+            && twins.contains { $0.state != .removed && !$0.isAbsent }
+        // No log tells the order of the displaced contacts, so their own times must.
         let isUnclear = displaced(by: entry, ledger, evidence).contains { twin in
             // A phone that has refreshed the twin since then still uses it, whatever the clocks of the servers say.
             let isRefreshed = !entry.isFound && !twin.isFound && twin.time > entry.latestTime
-            return twin.state != .removed
-                && (!replaces || isRefreshed || twin.version.modified >= entry.version.modified)
+            return twin.state != .removed && (isRefreshed || twin.version.modified >= entry.version.modified)
         }
-        return isUnclear ? .ambiguous : nil
-    }
-
-    func canTimeOut(_ entry: LedgerEntry?, _ evidence: Evidence) -> Bool {
-        guard evidence.traits.pingedContacts != .none else { return false }
-        guard let version = entry?.version, !version.isRemoval,
-            let record = evidence.packets.contact(in: version.packet)?.record
-        else { return true }
-        // Before 3.6, flags travel as bits, whose names only the server knows.
-        if record.branchFlags != 0 { return true }
-        let flags = version.packet[record.branchFlagNames.range].split(separator: UInt8(ascii: " "))
-        guard case .flagged(let name) = evidence.traits.pingedContacts else { return !flags.isEmpty }
-        return flags.contains { $0.elementsEqual(name.utf8) }
+        return isUnclear || mayBeDoubled ? .ambiguous : nil
     }
 
     func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }

@@ -4,18 +4,16 @@ import BINReplica
 struct GatewayPolicy: RecordPolicy {
     var contradiction: Restraint { .operatorChange }
 
-    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Write]? {
+    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Proposal.Part]? {
         Gateway.set(by: entry.version.packet).map {
-            [Write(record: entry.version, removes: false, packets: evidence.packets.packets(setting: $0))]
+            [Proposal.Part(source: entry.version, packets: evidence.packets.packets(setting: $0))]
         }
     }
 
     /// A reload leaves no trace in a log. So a snapshot must have shown the difference.
-    func objection(to _: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> Restraint? {
-        cause.isShown || !evidence.follows(.operatorWins) ? nil : .operatorChange
+    func objection(to _: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _: Evidence) -> Restraint? {
+        cause.isShown ? nil : .operatorChange
     }
-
-    func canTimeOut(_: LedgerEntry?, _: Evidence) -> Bool { false }
 
     func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }
 

@@ -14,14 +14,11 @@ struct GatewayWatch: Sendable {
     /// The times at which to read a server that has lost a tag.
     private var checks: [Uptime] = []
 
-    /// Takes a change of the own server. A failure is logged as a timeout, because agents without a guard would pass it on.
+    /// Takes a change of the own server.
     mutating func judge(_ entry: inout LedgerEntry, as id: RecordID) {
         guard let state = entry.version.gatewayState else { return }
         if seen[id]?.state == .off, state != .off { entry.overruledAt = entry.time }
         seen[id] = Seen(state: state)
-        guard state == .failed else { return }
-        entry.state = .abandoned
-        entry.isTimeout = true
     }
 
     mutating func noteWrite(of state: Gateway.State, to id: RecordID) { seen[id] = Seen(state: state) }
@@ -67,7 +64,7 @@ struct GatewayWatch: Sendable {
             if let former, former.state == state { operatedUntil = min(operatedUntil, former.operatedUntil) }
             seen[id] = Seen(state: state, isDrained: isDrained, operatedUntil: operatedUntil)
             guard let entry else { continue }
-            if entry.isTimeout {
+            if entry.version.gatewayState == .failed {
                 // The new owner of a tag probes now, so its result replaces that of the former owner.
                 let probesNow = evidence.clock.uptime - evidence.tags.tookTagAt < Periods.retention
                 guard probesNow, entry.origin != evidence.node, state == .working else { continue }
@@ -75,9 +72,7 @@ struct GatewayWatch: Sendable {
                 snapshots.requestSettled([.gateway], for: .takeover, after: evidence.now)
             } else if isLogged {
                 ledger.mark(id) { $0.noteSeen() }
-            } else if entry.state != .live || !isDrained && hasMissed(entry, state, former, evidence)
-                || !evidence.follows(.operatorWins)
-            {
+            } else if entry.state != .live || !isDrained && hasMissed(entry, state, former, evidence) {
                 differences.append((id, .init(.gateway, .outdated)))
             } else if entry.isMissing, former?.state == state, !isDrained, evidence.isFresh(entry) {
                 // The broken link may not show yet.

@@ -1,18 +1,15 @@
-/// The part of the five rules that depends on the kind of a record.
+/// The part of the healer that depends on the kind of a record.
 protocol RecordPolicy: Sendable {
     /// The reason to report if a snapshot has contradicted an entry.
     var contradiction: Restraint { get }
 
     /// Returns the writes that give the server the state of an entry; nil if they could hit another record.
-    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]?
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Proposal
+        .Part]?
 
     /// Returns a reason of this kind against a write.
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
         -> Restraint?
-
-    /// Returns whether silence can explain that a server has removed a record.
-    /// - Parameter entry: the state before the removal; nil if that is unknown.
-    func canTimeOut(_ entry: LedgerEntry?, _ evidence: Evidence) -> Bool
 
     /// Returns whether the own server's lack of a record can mean that it has ended.
     func canEndUnseen(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool

@@ -4,7 +4,7 @@ import BINWire
 // The updates with which an agent reads and corrects its server's table of capabilities. `nodes` are all that the server lists.
 
 extension RecordPackets {
-    func requestForTable(among nodes: [Int32], at now: Instant) -> [UInt8]? {
+    func requestForTable(among nodes: [Int32], at now: Instant) -> ServerWrite {
         update(of: [], TextArena(), among: nodes, at: now)
     }
 
@@ -27,18 +27,18 @@ extension RecordPackets {
         var subject = Repair.Subject(.sync)
         subject.name = "\(Set(peers.values.joined()).sorted().listed) of node \(ids.map(String.init).listed)"
         var repair = Repair(.complete, subject, .outdated, origin: ids.first)
-        repair.packets = update(of: states, texts, among: nodes, at: now).map { [$0] } ?? []
+        repair.write = update(of: states, texts, among: nodes, at: now)
         return repair
     }
 
     /// Returns an update of the member to which the server replies with its table. The path keeps it from flooding it.
     private func update(
         of states: [NodeCapabilities], _ texts: TextArena, among nodes: [Int32], at now: Instant
-    ) -> [UInt8]? {
+    ) -> ServerWrite {
         var update = CapabilityUpdate()
         (update.origin.cluster, update.origin.source) = (routing.cluster, routing.source)
         (update.timestamp, update.nodes, update.requiresReply) = (Int32(truncatingIfNeeded: now.unixSeconds), states, 1)
         update.path.nodes = Array(nodes.sorted().prefix(Int(ClustererLimits.path)))
-        return encode(update, sync, texts.bytes)
+        return write(.capabilities, [encode(update, sync, texts.bytes)])
     }
 }

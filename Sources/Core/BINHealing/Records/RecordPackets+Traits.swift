@@ -6,6 +6,7 @@ import BINWire
 
 extension RecordPackets {
     struct Call {
+        /// Nil also for a call that ``RecordVersion/isUnreadable``.
         let tag: String?
         /// The Unix time at which the call began.
         let start: Int64
@@ -24,23 +25,12 @@ extension RecordPackets {
 
     func call(_ version: RecordVersion) -> Call? {
         dialog(in: version.packet).map { state in
-            let tag = variables(of: state, in: version.packet).first { $0.name == Array(Dialog.tagVariable.utf8) }
+            let variables = Self.records(state.variables, in: version.packet)
+            let tag = variables?.first { $0.name == Array(Dialog.tagVariable.utf8) }
             return Call(
                 tag: tag.map { String(wire: $0.value) }, start: Int64(UInt32(truncatingIfNeeded: state.startTime)),
                 isPinged: state.flags & Self.pingFlags != 0)
         }
-    }
-
-    /// Returns a live version with only the names of a removed record. An entry that is not a removal needs such a packet.
-    func placeholder(for removal: RecordVersion) -> RecordVersion? {
-        if removal.kind == .cache { return packet(settingKey: removal, lifetime: 0).flatMap(version) }
-        guard let state = dialog(in: removal.packet) else {
-            return packet(storingContact: removal, by: .asSent).flatMap(version)
-        }
-        var updated = DialogUpdated()
-        updated.content = state
-        updated.content.state = 3
-        return encode(updated, dialogs, removal.packet).flatMap(version)
     }
 
     /// Returns whether two contacts of an address of record belong to one phone.

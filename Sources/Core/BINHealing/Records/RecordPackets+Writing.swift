@@ -14,7 +14,7 @@ extension RecordPackets {
 
     var dialogForm: DialogText.Form { dialogs.hasTypedValues ? .typed : .untyped }
 
-    private func dialogLayout(for match: Match) -> DialogLayout {
+    func dialogLayout(for match: Match) -> DialogLayout {
         match == .asSent ? dialogs : dialogs.hasTypedValues ? .jTyped : .j
     }
 
@@ -107,7 +107,7 @@ extension RecordPackets {
         guard var state = dialog(in: version.packet) else { return nil }
         var texts = version.packet
         for field in isRead(version) ? [] : [\DialogState.variables, \.profiles] {
-            let records = DialogText.records(inAnyForm: Array(texts[state[keyPath: field].range])) ?? []
+            guard let records = Self.records(state[keyPath: field], in: texts) else { continue }
             let start = texts.count
             texts += DialogText.write(records, dialogForm)
             state[keyPath: field] = Text(start..<texts.count)

@@ -82,8 +82,10 @@ package struct RecordPackets: Sendable {
         }
     }
 
-    func dialog(in packet: [UInt8]) -> DialogState? {
+    /// - Parameter layout: nil for that of the release.
+    func dialog(in packet: [UInt8], as layout: DialogLayout? = nil) -> DialogState? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
+        let dialogs = layout ?? dialogs
         switch kind {
         case .dialogCreated: return decode(DialogCreated.self, packet, body, dialogs)?.content
         case .dialogUpdated: return decode(DialogUpdated.self, packet, body, dialogs)?.content
@@ -98,7 +100,14 @@ package struct RecordPackets: Sendable {
     }
 
     /// Returns the state of a record that a packet sets; nil for other packets.
-    package func version(in packet: [UInt8]) -> RecordVersion? {
+    package func version(in packet: [UInt8]) -> RecordVersion? { read(packet, dialogs: dialogs) }
+
+    /// The same for a packet of a repair, which names a dialog without its number in version 3 (HE-14).
+    func result(ofWritten packet: [UInt8]) -> RecordVersion? {
+        read(packet, dialogs: dialogLayout(for: message(in: packet)?.header.version == 3 ? .names : .asSent))
+    }
+
+    private func read(_ packet: [UInt8], dialogs: DialogLayout) -> RecordVersion? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
         if let (record, kind, _) = contact(in: packet) {
             guard Self.isUsable(record, in: packet) else { return nil }
@@ -124,14 +133,18 @@ package struct RecordPackets: Sendable {
         }
         if let version = cacheVersion(in: packet) { return version }
         // An empty Call-ID would crash the server (DL-37).
-        guard let state = dialog(in: packet), !state.callID.isEmpty, (3...5).contains(state.state) else { return nil }
+        guard let state = dialog(in: packet, as: dialogs), !state.callID.isEmpty, (3...5).contains(state.state) else {
+            return nil
+        }
         let tags = text(state.fromTag) + [0] + text(state.toTag)
         var version = RecordVersion(
             .init(group: Self.group(ofDialog: state.hashID), name: text(state.callID), instance: tags), packet: packet)
         let requests = [state.caller.cseq, state.callee.cseq].map { UInt32(String(wire: text($0))) ?? 0 }
         version.sequence = (Int64(requests[0]) + Int64(requests[1])) * 8 + Int64(state.state)
         (version.isRemoval, version.expires) = (state.state == 5, Int64(UInt32(bitPattern: state.timeout)))
-        version.variables = variables(of: state, in: packet).reduce(0) { $0 &+ Self.hash($1.name, $1.value) }
+        let variables = Self.records(state.variables, in: packet)
+        version.variables = variables?.reduce(0) { $0 &+ Self.hash($1.name, $1.value) } ?? 0
+        version.isUnreadable = variables == nil || Self.records(state.profiles, in: packet) == nil
         if !state.caller.cseq.isEmpty {
             version.passage = Self.hash(text(state.caller.routeSet), text(state.callee.routeSet)) | 1
         }
@@ -177,9 +190,9 @@ package struct RecordPackets: Sendable {
         RecordVersion.Group(kind: .dialog, name: [UInt8](littleEndian: number))
     }
 
-    func variables(of state: DialogState, in packet: [UInt8]) -> [DialogText.Record] {
-        let text = packet.span.bytes.extracting(state.variables.range)
-        return DialogText.records(text, .typed) ?? DialogText.records(text, .untyped) ?? []
+    /// Returns the variables or the profiles of a dialog; nil if they cannot be read.
+    static func records(_ text: Text, in packet: [UInt8]) -> [DialogText.Record]? {
+        DialogText.records(inAnyForm: Array(packet[text.range]))
     }
 
     /// Returns a dialog with the variable or the CSeq that a packet changes; nil if it changes none.
@@ -193,15 +206,17 @@ package struct RecordPackets: Sendable {
         guard let number = value?.hashID ?? cseq?.hashID, let callID = value?.callID ?? cseq?.callID,
             case let name = Array(packet[callID.range]),
             let known = candidates(Self.group(ofDialog: number)).first(where: { $0.key.name == name }),
-            let former = dialog(in: known.packet)
+            let former = dialog(in: known.packet), let old = Self.records(former.variables, in: known.packet)
         else { return nil }
         var (message, texts) = (DialogUpdated(), known.packet)
         message.content = former
         if let value {
-            let (name, old) = (Array(packet[value.variable.range]), variables(of: former, in: texts))
-            var new = old.filter { $0.name != name }
-            if value.valueType == 1 { new.append(.init(name: name, value: Array(packet[value.text.range]))) }
-            if value.valueType == 2 { new.append(.init(name: name, type: 2, value: Array("\(value.integer)".utf8))) }
+            let name = Array(packet[value.variable.range])
+            let content = value.valueType == 1 ? Array(packet[value.text.range]) : Array("\(value.integer)".utf8)
+            // The type 0 deletes a variable. An unknown type makes the text unreadable, and so the call unknown.
+            let type = UInt8(clamping: min(value.valueType.magnitude, 9))
+            let new =
+                old.filter { $0.name != name } + (type == 0 ? [] : [.init(name: name, type: type, value: content)])
             // A donor repeats values during each sync (DL-38).
             guard Set(new) != Set(old) else { return nil }
             texts += DialogText.write(new, dialogForm)
@@ -231,18 +246,19 @@ package struct RecordPackets: Sendable {
         var versions: [RecordVersion] = []
         for chunk in content.chunks.lazy.map({ Array(packet[$0]) }) {
             let single: [UInt8]?
-            if capability == CapabilityName.contacts {
+            switch capability {
+            case CapabilityName.contacts:
                 guard let layout = ReplicationLayouts.contact(ofVersion: content.dataVersion),
                     let message = decode(ContactSyncChunk.self, chunk, chunk.indices, layout)
                 else { return nil }
                 single = self.packet(of: message, in: chunk, layout)
-            } else if capability == CapabilityName.dialogs {
+            case CapabilityName.dialogs:
                 guard let message = decode(DialogCreated.self, chunk, chunk.indices, dialogs) else { return nil }
                 single = encode(message, dialogs, chunk)
-            } else if capability == Self.cacheCapability {
+            case Self.cacheCapability:
                 guard let packet = self.packet(ofCacheChunk: chunk) else { return nil }
                 single = packet
-            } else {
+            default:
                 guard let gateway = Gateway.listed(in: chunk, of: capability) else { return nil }
                 single = packets(setting: gateway).last
             }

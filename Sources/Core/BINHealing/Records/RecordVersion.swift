@@ -13,6 +13,9 @@ package struct RecordVersion: Hashable, Sendable {
     package struct Group: Hashable, Sendable {
         package let kind: Kind
         package let name: [UInt8]
+
+        /// The AoR of a group of contacts, without its table.
+        var aor: [UInt8] { Array(name.drop { $0 != 0 }.dropFirst()) }
     }
 
     package struct Key: Hashable, Sendable {
@@ -52,6 +55,8 @@ package struct RecordVersion: Hashable, Sendable {
     var matching = Matching.keeps
     /// Whether the contact has the key/values of `mid_registrar` (HE-26).
     var isOfMidRegistrar = false
+    /// Whether the variables or the profiles of a dialog cannot be read. Its sharing tag is then unknown, too (HE-52).
+    var isUnreadable = false
     package var packet: [UInt8]
 
     init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }
@@ -59,10 +64,25 @@ package struct RecordVersion: Hashable, Sendable {
     var kind: Kind { key.group.kind }
     var gatewayState: Gateway.State? { kind == .gateway ? Gateway.State(rawValue: sequence) : nil }
 
+    /// Returns whether this contact takes the place of its twins, if it is new. Two phones can have one URI.
+    /// - Parameter keepsTwins: whether the server has `matching_mode` 1; nil if that is unknown.
+    func replacesTwins(keepsTwins: Bool?) -> Bool {
+        switch matching {
+        case .replaces, .parameters: true
+        case .inserted: keepsTwins == false
+        // Only a server that keeps no twins updates a contact for a new Call-ID.
+        case .updated: keepsTwins != true
+        case .keeps: false
+        }
+    }
+
     /// Returns whether two dialogs with one key are two passages of a call. No packet can tell them apart.
     func isOtherPassage(than other: RecordVersion) -> Bool {
         passage != other.passage && passage != 0 && other.passage != 0
     }
+
+    /// Returns whether a server that has got this version still has the record.
+    func isValid(at unixSeconds: Int64) -> Bool { !isRemoval && (expires == 0 || expires > unixSeconds) }
 
     /// Returns whether a server may already have let the record expire.
     func hasExpired(at unixSeconds: Int64) -> Bool { expires != 0 && expires - 2 <= unixSeconds }

@@ -88,18 +88,11 @@ struct Reconciler: Sendable {
         _ agenda: inout Agenda
     ) {
         evidence.registrar.midRegistrar = evidence.registrar.midRegistrar ?? records.midRegistrar
-        if kinds.contains(.contact) {
-            TwinRules.endTrials(by: records, before: horizon + LedgerEntry.tolerance, &ledger, &evidence, &agenda)
-            if !evidence.registrar.hasBeenRead, records.hasTwins { evidence.registrar.keepsTwins = true }
-        }
-        if kinds.contains(.dialog) {
-            evidence.tags.shared = Set(evidence.tags.listed).intersection(evidence.tags.active.keys)
-            let judge = SnapshotJudge(horizon: horizon, evidence: evidence)
-            for record in records.others where record.kind == .dialog {
-                judge.followOwner(of: record, &ledger, &agenda.snapshots)
-                if let difference = judge.compare(record, isDoubled: false, &ledger, &agenda.snapshots) {
-                    result.differences.append(difference)
-                }
+        let judge = SnapshotJudge(horizon: horizon, evidence: evidence)
+        for record in records.others where record.kind == .dialog && kinds.contains(.dialog) {
+            judge.logOwnCall(record, &ledger)
+            if let difference = judge.compare(record, isDoubled: false, &ledger, &agenda.snapshots) {
+                result.differences.append(difference)
             }
         }
         if kinds.contains(.cache) {
@@ -148,7 +141,7 @@ struct Reconciler: Sendable {
         let unixSeconds = evidence.clock.unixSeconds
         let lacking =
             kinds == [.gateway]
-            ? result.differences.map(\.id) : ledger.unsettled { $0.isMissing && $0.state == .live && !$0.isFound }
+            ? result.differences.map(\.id) : ledger.unsettled { !$0.isFound }
         for id in lacking {
             guard let entry = ledger.outline(of: id), !entry.version.hasExpired(at: unixSeconds) else { continue }
             evidence.checks[entry.version.kind]?.noteLack(of: entry)

@@ -94,25 +94,14 @@ package struct ServerRecords: Sendable {
             ? version(of: contacts[low]) : otherIDs[id].map { others[$0] }
     }
 
-    /// Whether two contacts differ only in their Call-ID.
-    var hasTwins: Bool {
-        var keys: [RecordVersion.Key] = []
-        for (earlier, contact) in zip(contacts, contacts.dropFirst()) {
-            guard earlier.id.group == contact.id.group, let key = version(of: contact)?.key else {
-                keys = []
-                continue
-            }
-            if keys.isEmpty, let first = version(of: earlier) { keys = [first.key] }
-            if keys.contains(where: { $0.group == key.group && $0.name == key.name && $0 != key }) { return true }
-            keys = keys.suffix(100) + [key]
-        }
-        return false
+    /// Returns the contacts whose group has the hash of an id.
+    func contacts(inGroupOf id: RecordID) -> [RecordVersion] {
+        let first = contacts.index(afterAll: { $0.id.group < id.group })
+        return contacts[first...].prefix { $0.id.group == id.group }.compactMap(version(of:))
     }
 
     func has(_ id: RecordID) -> Bool {
         let low = contacts.index(afterAll: { $0.id < id })
         return low < contacts.count && contacts[low].id == id || otherIDs[id] != nil
     }
-
-    func has(_ key: RecordVersion.Key) -> Bool { has(ids.id(of: key)) }
 }

@@ -8,27 +8,12 @@ struct SnapshotJudge {
 
     // MARK: Records that the server has
 
-    /// Lets a call that no log has follow the owner of its sharing tag, as a server's own sync does.
-    func followOwner(of record: RecordVersion, _ ledger: inout Ledger, _ snapshots: inout SnapshotSchedule) {
-        let known = ledger.outline(of: record.key)
-        guard known?.isFound != false, record.packet.count < LedgerEntry.packetLimit / 2,
-            let call = evidence.packets.call(record), let tag = call.tag
+    /// Logs a call of an own sharing tag that no log has, so that the backups can get it (HE-4).
+    func logOwnCall(_ record: RecordVersion, _ ledger: inout Ledger) {
+        let isOwn = evidence.packets.call(record)?.tag.map { evidence.tags.active[$0] != nil } ?? false
+        guard isOwn, ledger.outline(of: record.key)?.isFound != false, record.packet.count < LedgerEntry.packetLimit / 2
         else { return }
-        var entry = LedgerEntry(record, origin: evidence.node, time: max(horizon - Periods.transit, 0))
-        if !evidence.tags.shared.contains(tag) {
-            if known == nil, !record.hasExpired(at: unixSeconds) {
-                snapshots.request([.dialog], for: .takeover, at: evidence.now)
-            }
-            let age = (unixSeconds - call.start) * 1000
-            // The log of its owner has had time to show the call. The entry of an old one may have been ignored (HE-18).
-            guard known?.state == .live, age < Periods.retention / 2, evidence.hearsAllPeers,
-                evidence.tags.tenure(of: tag, evidence.clock) == nil, ledger.siblings(of: record.key).isEmpty,
-                let owner = evidence.firstPage(where: { $1.hasLoggedCalls(of: tag, for: age) }),
-                evidence.firstPage(where: { $0 != owner && $1.owns(tag) }) == nil
-            else { return }
-            entry = entry.ended(.unknownToOwner(owner))
-        }
-        ledger.put(entry)
+        ledger.put(LedgerEntry(record, origin: evidence.node, time: max(horizon - Periods.transit, 0)))
     }
 
     /// Returns the difference if the server has a wrong version, and notes a version that no log has.
@@ -38,7 +23,8 @@ struct SnapshotJudge {
     {
         guard !record.hasExpired(at: unixSeconds) else { return nil }
         let id = ledger.ids.id(of: record.key)
-        var known = ledger[id]
+        guard !record.isUnreadable else { return leave(unreadable: record, as: id, &ledger) }
+        let known = ledger[id]
         if let known, known.latestTime >= horizon, !known.isFound {
             // No later change ends this fault.
             if isDoubled { snapshots.requestSettled([record.kind], for: .conflict, after: known.latestTime) }
@@ -47,15 +33,6 @@ struct SnapshotJudge {
         if let known, known.version.isOtherPassage(than: record) {
             ledger.mark(id) { $0.isOnTrial = true }
             return (id, .init(.dialog, .outdated))
-        }
-        if let end = known, end.isTimeout, record.kind == .dialog || record.sequence <= end.highestSequence {
-            var entry = LedgerEntry(record, origin: 0, time: end.time + 1)
-            guard !record.kind.policy.canTimeOut(entry, evidence) else { return (id, .init(record.kind, .stale)) }
-            // The agent that withheld this removal did not know the record. No timer watches it, so it has ended.
-            entry = entry.ended(.noTimeout)
-            entry.highestSequence = max(entry.highestSequence, end.highestSequence)
-            ledger.put(entry)
-            known = entry
         }
         guard let known, known.covers(record) else { return adopt(record, as: id, after: known, &ledger) }
         guard known.state != .live || isOlder(record, than: known) || isDoubled else {
@@ -66,6 +43,16 @@ struct SnapshotJudge {
         let isHigher = record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled)
         var item = RepairQueue.Item(record.kind, known.state == .live ? .outdated : .stale, removesFirst: isHigher)
         item.isDoubled = isDoubled
+        return (id, item)
+    }
+
+    /// Returns the difference under which a record that cannot be read is counted and named (HE-52).
+    private func leave(unreadable record: RecordVersion, as id: RecordID, _ ledger: inout Ledger)
+        -> Reconciler.Difference
+    {
+        if ledger.outline(of: id) == nil { _ = adopt(record, as: id, after: nil, &ledger) }
+        var item = RepairQueue.Item(record.kind, .outdated)
+        item.isUnreadable = true
         return (id, item)
     }
 
@@ -120,8 +107,6 @@ struct SnapshotJudge {
             entry.time = max(gap.time, known.map { $0.time + 1 } ?? 0)
             entry.slack = max(evidence.now - entry.time, 0)
             entry.isFound = false
-            // A logged end may be the later change.
-            if let known, known.state != .live, known.time >= gap.time { entry.state = .abandoned }
         }
         // An older peer has dropped the packet of this contact, and only a log can bring it there (HE-45).
         if entry.isFound, known == nil, record.kind == .contact, !evidence.registrar.hasBeenRead, evidence.hasOlderPeer,
@@ -129,10 +114,6 @@ struct SnapshotJudge {
         {
             entry.time = max(horizon - Periods.transit, 0)
             entry.isFound = false
-        }
-        // Nothing tells whether this version is later than the logged end, so it must not be written back.
-        if entry.isFound, let known, !known.isFound, known.state == .removed, known.time >= evidence.gaps.blind {
-            return nil
         }
         entry.highestSequence = max(entry.highestSequence, known?.highestSequence ?? 0)
         entry.highestModified = max(entry.highestModified, known?.highestModified ?? 0)

@@ -1,3 +1,4 @@
+import AgentProtocol
 package import BINCapture
 package import BINHealing
 package import BINManagement
@@ -59,11 +60,29 @@ package struct ClusterRepair: Sendable {
             server.activeTags =
                 asked?.clusters[routing.cluster]?.activeTags
                 ?? Set(snapshot.tags.filter { $0.holder == node }.map { "\($0.name)" })
+            server.tags = Set(snapshot.tags.map { "\($0.name)" })
             server.start = try await start(of: node, asked)
+            if let asked { await Self.complete(&server, from: asked) }
             servers.append(server)
         }
         let (now, split) = (NodeClock().now, split.map { $0.nanosecondsSinceEpoch / 1_000_000_000 })
         return try await NIOThreadPool.singleton.offload { [servers] in RepairPlan(servers, split: split, at: now) }
+    }
+
+    /// Adds the facts for the guard that only the management interface tells.
+    private static func complete(_ server: inout RepairPlan.Server, from asked: Server) async {
+        let listing = asked.clusters[server.packets.routing.cluster] ?? ClusterListing()
+        server.tags.formUnion(listing.tags.keys)
+        server.disabledPeers = Set(listing.peers.filter { !$1.isEnabled }.keys)
+        guard let examination = try? await asked.examination(listsConnections: false, within: .seconds(10)) else {
+            return
+        }
+        server.traits = ServerTraits(examination)
+        let addresses = Set(examination.sockets.compactMap(NodeSockets.address))
+        let hasWildcard = addresses.contains { $0 == .unspecified || $0 == IPAddress("::") }
+        // Each host has the usual loopback address, so that shows no floating one.
+        let usual = Set([IPAddress("127.0.0.1"), IPAddress("::1")].compactMap(\.self))
+        server.addresses = addresses.isEmpty || hasWildcard ? nil : addresses.subtracting(usual)
     }
 
     private static let otherReleases =
@@ -144,14 +163,13 @@ package struct ClusterRepair: Sendable {
     /// Returns when each server has confirmed its repairs.
     package func write(_ repairs: [(node: Int32, repair: Repair)], in source: MemberSource) async throws {
         for (node, repairs) in Dictionary(grouping: repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
-            let packets = repairs.flatMap(\.repair.packets)
+            let writes = repairs.compactMap(\.repair.write)
             let kinds = Self.kinds(of: repairs)
             do {
-                for start in stride(from: 0, to: packets.count, by: Repair.batch) {
+                for start in stride(from: 0, to: writes.count, by: Repair.batch) {
                     try await waitForSyncs(of: kinds, on: node, source)
-                    var batch = packets[start...].prefix(Repair.batch)
-                    try await source.node.sendPaced(&batch, to: node)
-                    try await source.node.confirmAll(of: node)
+                    try await ServerWriter(member: source, server: node).deliver(
+                        Array(writes[start...].prefix(Repair.batch)))
                 }
             } catch {
                 await source.notifyGuests(of: kinds, writtenTo: [node])

@@ -1,4 +1,5 @@
 import BINAnalysis
+import BINCapture
 import BINFormats
 import BINHealing
 import BINManagement
@@ -102,13 +103,16 @@ extension Healers {
     func plan(_ request: HTTPRequest) async throws -> HTTPResponse {
         guard request.hasJSON else { return Self.needsJSON }
         let kinds = RecordVersion.Kind.repairable.filter { request.value("kind") ?? "\($0)" == "\($0)" }
-        guard let node = request.value("node").flatMap({ Int32($0) }), !kinds.isEmpty else {
-            return .text(.badRequest, "'node' is the id of a server, and 'kind' is contact, dialog or gateway")
+        let since = request.value("since").map { Int64($0) ?? -1 }
+        let named = request.value("node").flatMap { Int32($0) }.map(OperatorRepair.RightServer.node)
+        guard let node = request.value("node") == "serving" ? .serving(equalAt: since) : named, !kinds.isEmpty else {
+            return .text(
+                .badRequest, "'node' is 'serving' or the id of a server, and 'kind' is contact, dialog or gateway")
+        }
+        guard (0...Int64(clamping: CaptureTime.now.secondsSinceEpoch)).contains(since ?? 0) else {
+            return .text(.badRequest, "'since' is a past time, in seconds since 1970")
         }
         let applies = request.value("apply") == "true"
-        guard !applies || settings.mode == .on else {
-            throw ServerFailure("the agent only reports; it writes with 'heal: on'")
-        }
         let repairs = all.compactMap { $0.operatorRepair.act { $0 } }
         guard !repairs.isEmpty else { throw idle }
         let isWanted = RepairJournal.filter(for: request.subject)

@@ -43,7 +43,7 @@ final class Healers: Sendable {
 
     /// Answers the agent of a peer.
     func page(for request: LedgerRequest) async throws -> AgentMessage.Content {
-        guard let cluster = request.cluster else { return try await main.page(for: request) }
+        guard let cluster = request.cluster else { return .refusal("its agent heals only beside agents from 1.0.0 on") }
         guard let service = all.first(where: { $0.place?.cluster == cluster }) else {
             return .refusal(state.obstacle?.description ?? "its agent heals nothing in cluster \(cluster)")
         }
@@ -57,7 +57,7 @@ final class Healers: Sendable {
     /// Notes whether the digests show a difference.
     func note(differs: Bool) async throws { for service in all { try await service.note(differs: differs) } }
 
-    /// The records that have ended on another server, and that the own server keeps because it serves them.
+    /// The records that have ended on another server, and that the guard leaves on the own one.
     var refusedRemovals: Set<Repair.Subject> {
         get async throws {
             var subjects: Set<Repair.Subject> = []

@@ -32,6 +32,7 @@ struct HealingRun: Sendable {
 
     var thread: HealerThread { service.thread }
     var member: MemberSource? { local.logs.members.source(in: place.cluster) }
+    var writer: ServerWriter? { member.map { ServerWriter(member: $0, server: place.node) } }
 
     /// The present settings of the healer.
     var settings: Healer.Settings {
@@ -74,12 +75,6 @@ struct HealingRun: Sendable {
         ]
         if let save { tasks.append(save) }
         try await race(tasks)
-    }
-
-    /// Gives the server packets as they are.
-    func pass(_ packets: [[UInt8]]) async {
-        guard !packets.isEmpty else { return }
-        await member?.withNode { node in for packet in packets { await node.pass(packet, to: place.node) } }
     }
 
     /// Returns an alarm that rings after each tick of the healer.

@@ -1,5 +1,5 @@
 import AgentProtocol
-import BINHealing
+package import BINHealing
 import BINMessages
 
 // The typed reasons of healing in words.
@@ -25,6 +25,7 @@ extension LogFailure {
         case .partlyRead: "this agent is still reading its log"
         case .unreadable: "its agent has sent a log that cannot be read"
         case .deaf: "its agent gets no changes from it"
+        case .earlierAgent: "its agent is older than 1.0.0, so upgrade that one"
         case .otherRelease(let release): "it runs \(release), which cannot be healed"
         }
     }
@@ -74,7 +75,7 @@ extension Justification {
 
 extension Restraint {
     /// A phrase after "because".
-    var phrase: String {
+    package var phrase: String {
         switch self {
         case .awaitsSnapshot: "an agent must first read its server"
         case .awaitsLog: "the record may have ended at a server whose log or records cannot be read"
@@ -98,7 +99,12 @@ extension Restraint {
         case .contradicted:
             "the server that serves the record, or that has made the change, does not have this state now"
         case .failedProbe: "the gateway has failed the probes of another server, and may work from here"
-        case .disabledLink: "an operator has disabled the link between the servers"
+        case .disabledLink: "the link between the servers is disabled, or was so at the time of the change"
+        case .noWitness: "no server that would have to confirm this state can be asked"
+        case .untagged: "the call has no sharing tag, so each active server may serve it"
+        case .laterRefresh: "the phone has left at a server that did not know its latest registration"
+        case .contactLimit: "the registrar may limit the contacts of the user, so a further one could lock a phone out"
+        case .unreadable: "a part of the record cannot be read"
         case .removalLimit: "too many records would be removed; \(HealingStatus.Doubt.resuming)"
         }
     }

@@ -101,7 +101,7 @@ struct PageReader: Sendable {
         {
             run.thread.wake()
         }
-        await run.pass(passed)
+        await run.writer?.pass(passed)
         return page.hasMore && (next.run, next.next) != (request.run, request.next) || !page.counts.isEmpty
             || !page.answers.isEmpty && !next.claims.isEmpty
     }

@@ -74,7 +74,7 @@ struct LinkDuties: Sendable {
         let now = run.thread.clock.now
         let sharers = run.service.sharers
         if !withContacts.isEmpty, let request = sharers.act({ $0?.requestForTable(among: nodes, at: now) }) {
-            await run.pass([request])
+            await run.writer?.pass([request])
         }
         var repairs = wait.repairs(awaited: run.service.state.act { $0.awaited }, synced: synced, among: nodes, at: now)
         if repairs.isEmpty { repairs = sharers.act { $0?.repairs(synced: withContacts, among: nodes, at: now) } ?? [] }
@@ -83,6 +83,6 @@ struct LinkDuties: Sendable {
 
     private func pass(_ repairs: [Repair]) async {
         run.service.journal.act { $0.note(repairs, on: place.node, at: .now) }
-        if run.service.settings.mode == .on { await run.pass(repairs.flatMap(\.packets)) }
+        if run.service.settings.mode == .on { await run.writer?.pass(repairs.compactMap(\.write)) }
     }
 }

@@ -13,6 +13,12 @@ import Scheduling
 final class OperatorRepair: Sendable {
     typealias Kind = RecordVersion.Kind
 
+    enum RightServer {
+        case node(Int32)
+        /// Each record follows the server that serves it. The servers were equal at this Unix time, if it is known.
+        case serving(equalAt: Int64?)
+    }
+
     private let place: ServerState.Place
     private let snapshots: SnapshotTaker
     private let others: PeerAgents
@@ -37,7 +43,7 @@ final class OperatorRepair: Sendable {
 
     /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
     func plan(
-        following node: Int32, kinds: [Kind], applies: Bool,
+        following right: RightServer, kinds: [Kind], applies: Bool,
         where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
     )
         async throws -> (plan: OperatorPlan, omissions: [String])
@@ -47,12 +53,12 @@ final class OperatorRepair: Sendable {
         let (nodes, packets, ids, start) = try await act { [place] in
             ($0.sources + [place.node], $0.packets, $0.ids, $1)
         }
-        guard nodes.contains(node) else {
+        if case .node(let node) = right, !nodes.contains(node) {
             throw ServerFailure(
                 "node \(node) is none of the servers, which are \(nodes.sorted().map(String.init).listed)")
         }
         if applies, let peer = try await act({ healer, _ in healer.reportingPeer }) {
-            throw ServerFailure("the agent of node \(peer) only reports; it writes with 'heal: on'")
+            throw ServerFailure("the agent of node \(peer) only reports; upgrade it, or give it 'heal: on'")
         }
         func records(of node: Int32) async throws -> ServerRecords {
             let sync = try await node == place.node ? read(kinds) : fetch(kinds, of: node)
@@ -60,11 +66,19 @@ final class OperatorRepair: Sendable {
             else { throw ServerFailure("the records of node \(node) cannot be decoded") }
             return records
         }
-        var plan = OperatorPlan(following: node, try await records(of: node), since: start)
+        var references: [Int32: ServerRecords] = [:]
+        var choice: ServingChoice?
+        switch right {
+        case .node(let node): references[node] = try await records(of: node)
+        case .serving(let equalAt):
+            for node in nodes { references[node] = try await records(of: node) }
+            choice = try await act { healer, _ in healer.servingChoice(equalAt: equalAt) }
+        }
+        var plan = OperatorPlan(following: choice, among: references, since: start)
         var omissions: [String] = []
-        for other in nodes.sorted() where other != node {
+        for other in nodes.sorted() where choice != nil || references[other] == nil {
             do {
-                let theirs = try await records(of: other)
+                let theirs = if let known = references[other] { known } else { try await records(of: other) }
                 plan = try await NIOThreadPool.singleton.offload { [plan] in
                     var plan = plan
                     plan.compare(theirs, of: other, where: isWanted)
@@ -74,6 +88,7 @@ final class OperatorRepair: Sendable {
                 omissions.append(failure.description)
             }
         }
+        if plan.unreadable > 0 { omissions.append("\(plan.unreadable.counted("call")) cannot be read completely") }
         // The logs then have the changes that were on their way during the snapshots.
         try await Task.wait(for: .seconds(1))
         plan = try await act { [plan] healer, now in

@@ -75,13 +75,16 @@ struct RepairJournal: Sendable {
     }
 
     mutating func note(_ repairs: [Repair], on node: Int32, at time: CaptureTime) {
-        let repairs = writes ? repairs : repairs.filter { isNew($0, at: time) }
+        let repairs = repairs.filter { isWritten($0) || isNew($0, at: time) }
         for repair in repairs {
-            latest.append(Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: writes))))
+            latest.append(
+                Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: isWritten(repair)))))
             untold[repair.reason, default: 0] += 1
             unrecorded[repair.reason.rawValue, default: 0] += 1
         }
-        let labels = repairs.map { [$0.subject.kind.rawValue, $0.action.rawValue, $0.reason.rawValue, "\(writes)"] }
+        let labels = repairs.map {
+            [$0.subject.kind.rawValue, $0.action.rawValue, $0.reason.rawValue, "\(isWritten($0))"]
+        }
         for (values, count) in Dictionary(labels.lazy.map { ($0, 1) }, uniquingKeysWith: +) {
             let dimensions = Array(zip(["kind", "action", "reason", "written"], values))
             Counter(label: "bin_agent_repairs", dimensions: dimensions).increment(by: count)
@@ -89,6 +92,8 @@ struct RepairJournal: Sendable {
         unsaved = min(unsaved + repairs.count, Self.limit)
         if latest.count > Self.limit * 5 / 4 { latest.removeFirst(latest.count - Self.limit) }
     }
+
+    private func isWritten(_ repair: Repair) -> Bool { writes || repair.isOrdered }
 
     private mutating func isNew(_ repair: Repair, at time: CaptureTime) -> Bool {
         let difference = Difference(subject: repair.subject, action: repair.action)
@@ -105,6 +110,7 @@ struct RepairJournal: Sendable {
     mutating func summary() -> EventReport? {
         let counts = Repair.Reason.allCases.compactMap { reason in untold[reason].map { (reason.rawValue, $0) } }
         guard !counts.isEmpty else { return nil }
+        let writes = writes || untold.keys.allSatisfy { $0 == .ordered }
         untold = [:]
         let total = counts.reduce(0) { $0 + $1.1 }
         let parts = counts.map { "\($1) \($0)" }.joined(separator: ", ")

@@ -27,7 +27,7 @@ struct RepairSender: Sendable {
             let readers = run.service.settings.readers.filter {
                 run.local.server?.clusters[run.place.cluster]?.peers[$0]?.isReachable == true
             }
-            await run.pass(notices.take(for: readers, at: run.thread.clock.now))
+            await run.writer?.pass(notices.take(for: readers, at: run.thread.clock.now))
             if isBulk, await !isSynced() {
                 // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
                 try await Task.wait(for: .milliseconds(25))
@@ -46,11 +46,12 @@ struct RepairSender: Sendable {
             run.service.journal.act { $0.note(repairs, on: run.place.node, at: .now) }
             // Without a write, the next batch follows at once, and the other tasks of this thread need their turn.
             await Task.yield()
-            guard writes, let member = run.member else { continue }
-            let isConfirmed = await deliver(repairs, through: member)
+            let written = repairs.filter(run.settings.isWritten)
+            guard !written.isEmpty, let writer = run.writer else { continue }
+            let isConfirmed = (try? await writer.deliver(written.compactMap(\.write))) != nil
             if !isConfirmed { try await run.thread.act { healer, _ in healer.noteDifference(for: .repair) } }
-            for repair in repairs { tellReplica(of: repair, isConfirmed: isConfirmed) }
-            notices.note(repairs, at: run.thread.clock.now)
+            for repair in written { tellReplica(of: repair, isConfirmed: isConfirmed) }
+            notices.note(written, at: run.thread.clock.now)
         }
     }
 
@@ -72,21 +73,6 @@ struct RepairSender: Sendable {
         case (.contact, _, _): run.local.logs.noteRepairs(of: .contact)
         case (.dialog, _, _): run.local.logs.noteRepairs(of: .dialog)
         case (.sync, _, _): for kind in run.place.kinds { run.local.logs.noteRepairs(of: kind) }
-        }
-    }
-
-    /// Returns whether the server has confirmed the packets.
-    private func deliver(_ repairs: [Repair], through member: MemberSource) async -> Bool {
-        await member.withNode { [server = run.place.node] node in
-            var packets = repairs.flatMap(\.packets)[...]
-            do {
-                try await node.sendPaced(&packets, to: server)
-                try await node.confirmAll(of: server)
-                return true
-            } catch {
-                await node.abandonTransfer(to: server)
-                return false
-            }
         }
     }
 

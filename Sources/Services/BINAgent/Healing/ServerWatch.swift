@@ -91,13 +91,13 @@ struct ServerWatch: Sendable {
             guard let probe = try await run.thread.act({ healer, _ in healer.flagProbe }) ?? nil,
                 let client = run.local.server?.client, let start = service.serverStart.value.text
             else { continue }
-            await run.pass([probe.insert])
+            await run.writer?.pass([probe.insert])
             var listed: Contact?
             for _ in 0..<20 where listed == nil {
                 try await Task.wait(for: .milliseconds(25))
                 listed = (try? await client.contacts(of: probe.aor, within: .seconds(2)))?.first
             }
-            await run.pass([probe.removal])
+            await run.writer?.pass([probe.removal])
             guard let listed, start == service.serverStart.value.text else {
                 try await Task.wait(for: .seconds(5))
                 continue

@@ -31,7 +31,8 @@ struct RepairCommand: Joining {
 
             The latest form of a phone replaces the others. A call follows the server that has its sharing tag. A phone that \
             only some servers have is left, because a new one and a removed one look alike. With --since, it is removed if it \
-            registered before that time, and copied otherwise. Nothing is removed that a server can have lost in a restart.
+            registered before that time, and copied otherwise. Nothing is removed that a server can have lost in a restart, \
+            and each write keeps the rules of healing. So a server with the floating address or the only tag loses nothing.
 
             With --json each line is a repair, with node, action, reason, origin, written, kind, aor, contact and callid. A \
             difference that stays has the action leave, and holders.
@@ -120,16 +121,16 @@ struct RepairCommand: Joining {
     private func print(_ plan: RepairPlan) {
         let left = plan.undecided.map { difference -> JSONValue in
             let members: [(name: String, value: JSONValue)] = [
-                ("action", "leave"), ("reason", .string(difference.doubt.rawValue)),
+                ("action", "leave"), ("reason", .string(difference.reason.name)),
                 ("holders", .array(difference.holders.map { .of($0) })),
             ]
             return .object(members + difference.subject.members)
         }
         let repairs = plan.repairs.map { JSONValue.object($1.members(on: $0, isWritten: apply)) }
         Self.print(repairs + left, json: json)
-        for doubt in RepairPlan.Doubt.allCases {
-            let count = plan.undecided.count { $0.doubt == doubt }
-            if count > 0 { Terminal.complain("\(count) left as \(doubt.rawValue): \(doubt.explanation)") }
+        for (reason, all) in Dictionary(grouping: plan.undecided, by: \.reason).sorted(by: { $0.key.name < $1.key.name }
+        ) {
+            Terminal.complain("\(all.count) left as \(reason.name): \(reason.explanation)")
         }
         if plan.changed > 0 { Terminal.complain("\(plan.changed) left because they changed meanwhile") }
         Terminal.complain(Self.summary(of: plan.repairs.count, areWritten: apply))
@@ -146,6 +147,24 @@ struct RepairCommand: Joining {
         count == 0
             ? "nothing to write"
             : count.counted("repair") + (areWritten ? " written" : " planned; --apply writes the plan")
+    }
+}
+
+extension RepairPlan.Reason {
+    fileprivate var name: String {
+        switch self {
+        case .doubt(let doubt): doubt.rawValue
+        case .restraint(let restraint): restraint.rawValue
+        }
+    }
+
+    fileprivate var explanation: String {
+        switch self {
+        case .doubt(let doubt): doubt.explanation
+        case .restraint(.serving):
+            "a server that may serve the record would lose it; only --mi for each server shows that none has a floating address"
+        case .restraint(let restraint): restraint.phrase
+        }
     }
 }
 

@@ -55,16 +55,11 @@ import Testing
         #expect(scene.objection(to: call, .outdated) == nil)
     }
 
-    @Test(arguments: [true, false])
-    mutating func `an owner gets no call while another server has had its tag, too`(hasTestimony: Bool) throws {
+    @Test mutating func `an owner gets no call while another server has had its tag, too`() throws {
         scene.takeTag(ago: 50)
         let call = try scene.call().absent
         #expect(scene.objection(to: call) == nil)
-        if hasTestimony {
-            scene.notePeerTenure(from: 20, to: 5)
-        } else {
-            scene.changePage { ($0.testimony, $0.tags) = (nil, ["vip"]) }
-        }
+        scene.notePeerTenure(from: 20, to: 5)
         #expect(scene.objection(to: call) == .ownerLacks)
     }
 
@@ -102,13 +97,6 @@ import Testing
     }
 
     // MARK: Ends
-
-    @Test func `an end can be a timeout if the call has expired, or another server has refreshed its session`() throws {
-        #expect(scene.canTimeOut(try scene.call(origin: 1, timeout: 1)))
-        #expect(scene.canTimeOut(try scene.call(origin: 2, timeout: 1800)))
-        #expect(!scene.canTimeOut(try scene.call(origin: 1, timeout: 1800)))
-        #expect(!scene.canTimeOut(try scene.call(origin: 2, timeout: 43200)))
-    }
 
     @Test mutating func `a backup's lack of a call says nothing while its owner can be asked`() throws {
         let (theirs, own) = (try scene.call().absent, try scene.call(origin: 1).absent)

@@ -39,7 +39,10 @@ import Testing
         #expect(scene.messages(for: entry, .outdated, removesFirst: true) == [.contactUpdate])
         var item = RepairQueue.Item(.contact, .outdated, removesFirst: true)
         item.isDoubled = true
-        #expect(ContactPolicy().writes(for: entry, item, scene.ledger, scene.evidence)?.map(\.removes) == [true])
+        #expect(
+            ContactPolicy().writes(for: entry, item, scene.ledger, scene.evidence)?.map {
+                Effect(of: $0, scene.evidence.packets, at: 1000)?.removes
+            } == [true])
     }
 
     // MARK: Twins
@@ -66,41 +69,12 @@ import Testing
         }
     }
 
-    @Test func `the delete before an insert of the same contact is a replacement`() throws {
-        let entry = try scene.contact()
-        #expect(scene.writes(for: entry, .outdated, removesFirst: true)?.first?.successor == entry.version)
-    }
-
-    @Test mutating func `a removal is a replacement only beside a later, valid contact on the server`() throws {
-        scene.evidence.traits.keepsTwins = false
-        let (gone, later) = (try scene.contact(ago: 20).removed, try replacement())
-        let expired = try replacement { [now = scene.evidence.clock.unixSeconds] in $0.expires = UInt64(now) }
-        let earlier = later.with { $0.overruledAt = gone.time - 1 }
-        for (twin, isSuccessor) in [(later, true), (later.absent, false), (expired, false), (earlier, false)] {
-            scene.ledger.put(twin)
-            #expect((scene.writes(for: gone)?.first?.successor != nil) == isSuccessor)
-        }
-    }
-
-    @Test mutating func `without the matching mode, only a packet that names one replaces a contact`() throws {
-        let gone = try scene.contact(ago: 20).removed
-        scene.ledger.put(try replacement())
-        #expect(scene.writes(for: gone)?.first?.successor == nil)
-        scene.ledger.put(try replacement { $0.matching = .uri })
-        #expect(scene.writes(for: gone)?.first?.successor != nil)
-    }
-
     @Test mutating func `a replaced contact stays until the server has its replacement`() throws {
         scene.ledger.put(try replacement().absent)
         #expect(scene.objection(to: try scene.contact(ago: 20).removed, .stale) == .awaitsReplacement)
     }
 
-    @Test mutating func `nothing is written about a phone with a contact on trial`() throws {
-        scene.ledger.put(try scene.contact(callID: "new").with { $0.isOnTrial = true })
-        #expect(scene.objection(to: try scene.contact()) == .awaitsSnapshot)
-    }
-
-    @Test mutating func `without a log, a twin gives way only to a later contact on a server that keeps no twins`()
+    @Test mutating func `without a log, a twin gives way only to a later contact`()
         throws
     {
         scene.ledger.put(try scene.contact { $0.lastModified = 200 })
@@ -108,8 +82,6 @@ import Testing
             try scene.contact(callID: "new") { $0.lastModified = time }.with { $0.isFound = true }
         }
         let (earlier, later) = (try found(at: 100), try found(at: 300))
-        #expect(scene.objection(to: later) == .ambiguous)
-        scene.evidence.traits.keepsTwins = false
         #expect(scene.objection(to: later) == nil && scene.objection(to: earlier) == .ambiguous)
     }
 
@@ -125,22 +97,6 @@ import Testing
     @Test mutating func `no contact is written while the server may keep its changes from the agent`() throws {
         scene.evidence.registrar.sendsContacts = false
         #expect(scene.objection(to: try scene.contact()) == .awaitsLog)
-    }
-
-    @Test mutating func `a flag whose name is unknown may be that of the pings`() throws {
-        let named = try scene.contact { $0.branchFlags = BranchFlags(names: ["NAT"]) }
-        var contact = Pair.contact("alice")
-        contact.branchFlags = ModelServer.flags(named: ["NAT"])
-        let bits = try scene.entry { server in
-            server = ModelServer(2, release: ModelServer.oldRelease)
-            return server.register(contact)
-        }
-        #expect(scene.canTimeOut(bits) && !scene.canTimeOut(named))
-        scene.evidence.traits.pingedContacts = .anyFlagged
-        #expect(scene.canTimeOut(named))
-        #expect(!scene.canTimeOut(try scene.contact()))
-        scene.evidence.traits.pingedContacts = .none
-        #expect(!scene.canTimeOut(named))
     }
 
     @Test func `simultaneous changes of two servers collide, unless their CSeqs order them`() throws {

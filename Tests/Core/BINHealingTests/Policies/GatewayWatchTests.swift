@@ -25,12 +25,6 @@ import Testing
         return scene.ledger[try change(to: 0).key]?.state
     }
 
-    @Test mutating func `a failed probe is logged as a timeout, which earlier agents do not write`() throws {
-        var entry = try change(to: 4)
-        watch.judge(&entry, as: scene.ledger.ids.id(of: entry.key))
-        #expect(entry.state == .abandoned && entry.isTimeout)
-    }
-
     @Test(arguments: ["broken link", "overtaken", "intact link", "tried", "restart"])
     mutating func `only a missed packet lets an entry outlast another state on the server`(cause: String) throws {
         try compare(0, ago: 30)

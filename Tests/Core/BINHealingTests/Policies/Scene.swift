@@ -60,7 +60,7 @@ struct Scene {
     /// Lets the peer say that it has had the tag from some seconds ago until fewer seconds ago.
     mutating func notePeerTenure(from start: Int64, to end: Int64 = 0) {
         let tenure = now - start * 1000...now - end * 1000
-        changePage { $0.testimony?.tenures["vip"] = tenure }
+        changePage { $0.testimony.tenures["vip"] = tenure }
     }
 
     mutating func changePage(_ change: (inout LedgerPage) -> Void) {
@@ -72,7 +72,9 @@ struct Scene {
 
     mutating func restartServer() { _ = evidence.own.listen(to: "later", keepsRecords: true, evidence.clock) }
 
-    func writes(for entry: LedgerEntry, _ reason: Repair.Reason = .carried, removesFirst: Bool = false) -> [Write]? {
+    func writes(for entry: LedgerEntry, _ reason: Repair.Reason = .carried, removesFirst: Bool = false) -> [Proposal
+        .Part]?
+    {
         let kind = entry.version.kind
         return kind.policy.writes(for: entry, .init(kind, reason, removesFirst: removesFirst), ledger, evidence)
     }
@@ -89,8 +91,6 @@ struct Scene {
     func objection(to entry: LedgerEntry, _ reason: Repair.Reason = .missing) -> Restraint? {
         entry.version.kind.policy.objection(to: entry, .init(entry.version.kind, reason), ledger, evidence)
     }
-
-    func canTimeOut(_ entry: LedgerEntry) -> Bool { entry.version.kind.policy.canTimeOut(entry, evidence) }
 }
 
 extension LedgerEntry {

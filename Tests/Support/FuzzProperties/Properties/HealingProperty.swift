@@ -63,10 +63,18 @@ extension FuzzProperty {
                 try require(memory == saved.memory, "the saved values change")
                 try require(healers[own].restore(saved.memory, batches: [saved.batch]), "a saved log is refused")
             case 5:
+                var values = HealerMemory().values
+                values["disabled-links"] = String(decoding: bytes, as: UTF8.self)
+                let memory = HealerMemory(values)
+                try require(memory.flatMap { HealerMemory($0.values) } == memory, "the disabled links change")
                 var fresh = Healer(.init(node: 3), packets, run: 1, at: now)
                 _ = fresh.restore(
                     HealerMemory(), batches: [LedgerBatch(entries: bytes), LedgerBatch(forgotten: bytes)])
             case 7:
+                var traits = ServerTraits()
+                traits.hasAddresses = [true, false, nil][Int(length) % 3]
+                traits.registrar = amount.isMultiple(of: 2) ? .plain : .unknown
+                healers[own].note(traits)
                 healers[own].note(tags: ["\(amount % 3)"], among: amount < 8 ? [] : ["0", "1"])
                 healers[own].note(ServerSync(report: String(wire: bytes)), of: amount < 8 ? .contact : .dialog)
                 var servers = [RepairPlan.Server(packets), RepairPlan.Server(packets)]
@@ -76,9 +84,10 @@ extension FuzzProperty {
             default:
                 healers[own].resume(at: now)
                 healers[own].noteRunning(start: "0", age: Int32(length))
-                if length == 1 { page.testimony = nil }
+                if length == 1 { page.testimony = Testimony() }
+                page.testimony.disabled = [Int64(amount)...Int64(amount) + Int64(length)]
                 if length == 2 { _ = healers[own].forget(at: now) }
-                page.testimony?.gaps.latest += Int64(length) << 40
+                page.testimony.gaps.latest += Int64(length) << 40
                 _ = healers[own].leftAlone(limit: 10)
             }
             _ = healers[own].take(page, of: Int32(other + 1), askedAt: now, at: now)

@@ -1,23 +1,3 @@
-/// One change of one record that the healer proposes, with its packets.
-struct Write: Sendable {
-    let record: RecordVersion
-    let removes: Bool
-    let packets: [[UInt8]]
-    /// The sharing tag of a call, if `record` names it.
-    var tag: String?
-    /// The later registration of the same phone that takes the place of a removed contact.
-    var successor: RecordVersion?
-    /// Whether there is a ``successor``, and the same repair stores it.
-    var bringsSuccessor = false
-
-    /// All that a server must show to have the state which this write brings about.
-    var claims: [Claim] {
-        guard let successor else { return [removes ? Claim(record.key, stamp: nil) : Claim(holding: record)] }
-        let stored = Claim(holding: successor)
-        return successor.key == record.key ? [stored] : [stored, Claim(record.key, stamp: nil)]
-    }
-}
-
 /// A statement about the state of one record on a server.
 struct Claim: Hashable, Sendable {
     let key: RecordVersion.Key
