@@ -99,7 +99,8 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs voters 50000
 	$(SWIFT) run $(FLAGS) -c release fault-runs agents 128
 	$(SWIFT) run $(FLAGS) -c release fault-runs healing 20000
-	for shape in mixedReleases midRegistrar cache; do $(SWIFT) run $(FLAGS) -c release fault-runs healing $$shape 2000; done
+	for shape in mixedReleases midRegistrar cache untagged twoTags unknownRegistrar slowTakeover scripts; do \
+	    $(SWIFT) run $(FLAGS) -c release fault-runs healing $$shape 2000; done
 
 test-live: $(if $(OPENSIPS),$(if $(QUICK),,examples)) ## test the built command line with the built servers in OPENSIPS='DIRECTORY…'; QUICK=1 takes ten minutes
 	@./Tests/LiveTests/run

@@ -34,6 +34,14 @@ package struct AgentScale {
 
     private static let stepsPerSecond = 5
 
+    /// Those of an active server without a limit of contacts.
+    private var traits: ServerTraits {
+        var traits = ServerTraits()
+        traits.registrar = .plain
+        traits.hasAddresses = true
+        return traits
+    }
+
     package init(nodes: Int) {
         servers = (1...max(nodes, 2)).map { ModelServer(Int32($0)) }
         let packets = RecordPackets(ModelServer.release, routing: Routing(cluster: 1, source: 999, destination: 1))
@@ -103,6 +111,7 @@ package struct AgentScale {
                 (Int32($0 + 1), ServerLink(areLinked(index, $0) ? .direct : .none))
             }
             agent.tick(links: Dictionary(uniqueKeysWithValues: links), serverStart: "start", at: now)
+            agent.note(traits)
             agent.note(tags: [], among: [])
             for other in servers.indices where areLinked(index, other) {
                 let request = agent.request(to: Int32(other + 1))

@@ -1,4 +1,4 @@
-package import BINHealing
+import BINHealing
 import BINWire
 
 /// One seeded history of faults and requests, played with agents that heal and without any.
@@ -15,6 +15,8 @@ package struct HealingScenario: Sendable {
         package var mishaps: [String] = []
         /// The numbers of wrong records at the end, summed over the servers.
         package var wrong = (withAgents: 0, alone: 0)
+        /// The wrong records with agents, by their kind and by the reason for which the agent has left them.
+        package var causes: [String: Int] = [:]
         /// The number of records that are wrong on a server only with agents, and the number that are wrong only without.
         package var changed = (worse: 0, better: 0)
         /// The live calls and phones that a server lacks only with agents, as sentences.
@@ -37,6 +39,8 @@ package struct HealingScenario: Sendable {
         case untagged
         /// A pair has two floating addresses, each with a tag.
         case twoTags
+        /// The agents cannot tell whether the registrar has a limit of contacts.
+        case unknownRegistrar
         /// A takeover needs ten seconds.
         case slowTakeover
         /// With heedless users, the script of a server removes the phones and marks the gateways that it cannot reach.
@@ -52,10 +56,17 @@ package struct HealingScenario: Sendable {
         case heedless
     }
 
+    /// A wrong fact that all agents get. Their writes then break a rule, which shows that the audit can find that.
+    package enum Falsehood: CaseIterable, Sendable {
+        /// Each server is active, and has no tag.
+        case allAreActive
+        case noLinkIsDisabled
+        case noLimitOfContacts
+    }
+
     package var shape = Shape.plain
     package var conduct = Conduct.careful
-    package var ignoredRule: HealingRule?
-    package var ignoredGuardRule: GuardRule?
+    package var falsehood: Falsehood?
     package var tellsStory = false
     private let seed: UInt64
 
@@ -65,15 +76,13 @@ package struct HealingScenario: Sendable {
         var random = SeededRandom(seed: seed)
         var site = ModelSite(shape, conduct, seed: seed, &random)
         var settings = Healer.Settings(node: 0)
-        settings.ignoredRule = ignoredRule
-        settings.ignoredGuardRule = ignoredGuardRule
         if shape == .cache { settings.kinds.append(.cache) }
         // Beside a limit of contacts, an agent restores nothing by default.
         settings.restore =
             random.happens(1, of: 4) || site.circumstances.contactLimit != nil ? RestoreScope.none : .contacts
         // These agents treat the few phones as they would a million.
         if random.happens(1, of: 10) { settings.slice = 4 }
-        var agents = ModelAgents(site, settings, seed: random.next())
+        var agents = ModelAgents(site, settings, told: falsehood, seed: random.next())
         var users = ModelUsers(site, seed: random.next())
         var clusters = [ModelCluster(site), ModelCluster(site)]
         var story = tellsStory ? Story(site) : nil
@@ -104,7 +113,7 @@ package struct HealingScenario: Sendable {
                     repairedAt = site.now
                     story?.note(repair, at: host, site)
                 }
-                if !repairs.isEmpty { audit.note(clusters[0], site) }
+                if !repairs.isEmpty { audit.note(clusters[0], site, isRepair: true) }
             }
             story?.note(clusters, users, site)
         }
@@ -140,6 +149,7 @@ package struct HealingScenario: Sendable {
         _ agents: ModelAgents, _ miswritten: Set<ModelUsers.Subject>, into result: inout Result
     ) {
         result.harmedCalls = (healed.effects.count, control.effects.count)
+        let left = site.hosts.map(agents.leftAlone)
         let hasOnlyCuts = site.faults.allSatisfy { $0.kind == .partition || $0.kind == .brokenLinks }
         for subject in users.subjects {
             var harms: [String] = []
@@ -165,10 +175,18 @@ package struct HealingScenario: Sendable {
                 if !isRightAlone { result.wrong.alone += 1 }
                 guard forms != truth else { continue }
                 result.wrong.withAgents += 1
+                let restraint = left[host].first { ModelUsers.Subject($0.repair.subject) == subject }?.restraint
+                let isRightSomewhere = site.hosts.contains { users.forms(of: subject, on: healed.servers[$0]) == truth }
+                let fault = forms.isEmpty ? "missing" : truth.isEmpty ? "ended" : "outdated"
+                let cause = isRightSomewhere ? restraint?.rawValue ?? "unnoticed" : "wrong everywhere"
+                result.causes["\(fault) \("\(subject)".prefix { $0 != "(" }) (\(cause))", default: 0] += 1
                 if isRightAlone {
                     result.changed.worse += 1
                     let harm = "\(subject) is worse: node \(host + 1) has \(forms), not \(truth)"
-                    harms.append(harm)
+                    // The rules let an ended form stay beside the true ones, but an agent must then name the difference.
+                    let isNamed = left.joined().contains { ModelUsers.Subject($0.repair.subject) == subject }
+                    let isLeftOnPurpose = isNamed && Set(forms).isStrictSuperset(of: truth)
+                    if !isLeftOnPurpose { harms.append(harm) }
                     if subject.isPhoneOrCall, forms.isEmpty { result.missing.append(harm) }
                     if subject.isPhoneOrCall, truth.isEmpty { result.lingering.append(harm) }
                 } else if hasOnlyCuts, conduct == .careful, users.mustHeal(subject),
@@ -193,22 +211,31 @@ package struct HealingScenario: Sendable {
         }
     }
 
-    /// Returns whether the guard forbids the writes that would set a record right: its owner would lose it, or no server is right.
+    /// Returns whether the guard forbids the writes that would set a record right.
     private func mustStay(
         _ subject: ModelUsers.Subject, _ cluster: ModelCluster, _ users: ModelUsers, _ site: ModelSite,
         _ agents: ModelAgents
     ) -> Bool {
         let states = cluster.servers.enumerated().map { host, server in
-            (
-                isOwner: !server.tags.isDisjoint(with: users.owningTags(of: subject, site)),
-                forms: users.forms(of: subject, on: server), truth: users.truth(of: subject, at: host)
-            )
+            (forms: users.forms(of: subject, on: server), truth: users.truth(of: subject, at: host))
         }
-        // Without the `matching_mode`, two contacts with one URI can be two phones.
-        return states.contains {
-            $0.isOwner && $0.forms.count > $0.truth.count && ($0.truth.isEmpty || !agents.knowsMatching)
+        if states.allSatisfy({ $0.forms != $0.truth }) { return true }
+        let restraints = site.hosts.flatMap(agents.leftAlone).filter {
+            ModelUsers.Subject($0.repair.subject) == subject
         }
-            || states.allSatisfy { $0.forms != $0.truth }
+        let serving = users.servingHosts(of: subject, cluster, site)
+        let isSurplus = serving.contains { states[$0].forms.count > states[$0].truth.count }
+        return restraints.contains { _, restraint in
+            switch restraint {
+            case .serving, .untagged, .laterRefresh: isSurplus
+            case .contactLimit: shape == .unknownRegistrar
+            // Without the `matching_mode`, two contacts with one URI can be two phones.
+            case .ambiguous: !agents.knowsMatching
+            // The origin's own sync, or a late packet, has brought the record back there.
+            case .contradicted: isSurplus
+            default: false
+            }
+        }
     }
 }
 

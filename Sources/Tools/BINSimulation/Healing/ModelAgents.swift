@@ -26,17 +26,19 @@ struct ModelAgents {
     private var hosts: [Host]
     private var random: SeededRandom
     private let settings: Healer.Settings
+    private let falsehood: HealingScenario.Falsehood?
     /// Whether the agents know the `matching_mode` of their servers.
     let knowsMatching: Bool
 
     /// The time at which the agents start. Earlier records are in no log.
     static let start: Int64 = 3000
 
-    init(_ site: ModelSite, _ settings: Healer.Settings, seed: UInt64) {
+    init(_ site: ModelSite, _ settings: Healer.Settings, told falsehood: HealingScenario.Falsehood?, seed: UInt64) {
         hosts = site.hosts.map { _ in Host() }
         random = SeededRandom(seed: seed)
         knowsMatching = random.happens(1, of: 2)
         self.settings = settings
+        self.falsehood = falsehood
     }
 
     var areSettled: Bool { hosts.allSatisfy { $0.healer?.isSettled == true } }
@@ -60,7 +62,10 @@ struct ModelAgents {
         }
         if hosts[host].healer == nil || (site.now / ModelSite.step + Int64(host)).isMultiple(of: 4) {
             hosts[host].links = cluster.links(of: host)
-            hosts[host].tags = cluster.servers[host].tags
+            hosts[host].tags = falsehood == .allAreActive ? [] : cluster.servers[host].tags
+            for node in hosts[host].links.keys where falsehood == .noLinkIsDisabled {
+                hosts[host].links[node]?.isDisabled = false
+            }
         }
         // Packets wait only for a process that has joined its server.
         if hosts[host].healer == nil, isPaused(host, site) { cluster.outboxes[host] = [] }
@@ -93,9 +98,10 @@ struct ModelAgents {
         traits.pingedContacts = .flagged(ModelCluster.pingFlag)
         traits.loadsContacts = site.hasSQL
         traits.keepsTwins = knowsMatching ? site.circumstances.keepsTwins : nil
-        // An agent that reads the configuration of its server knows both the matching mode and the registrar.
-        if knowsMatching { traits.registrar = site.circumstances.contactLimit == nil ? .plain : .limited }
-        traits.hasAddresses = site.hasAllAddresses(host)
+        let registrar: ServerTraits.Registrar = site.circumstances.contactLimit == nil ? .plain : .limited
+        traits.registrar = site.shape == .unknownRegistrar ? .unknown : registrar
+        if falsehood == .noLimitOfContacts { traits.registrar = .plain }
+        traits.hasAddresses = site.hasAllAddresses(host) || falsehood == .allAreActive
         healer.advance(to: now)
         healer.note(traits)
         healer.note(mayBeFederated: false)
@@ -103,7 +109,7 @@ struct ModelAgents {
         if let start { healer.noteRunning(start: start, age: Int32(age / 1000)) }
         healer.tick(links: hosts[host].links, serverStart: start, at: now)
         guard start != nil else { return }
-        healer.note(tags: hosts[host].tags, among: site.tags)
+        healer.note(tags: hosts[host].tags, among: falsehood == .allAreActive ? [] : site.tags)
         if site.shape == .mixedReleases, healer.flagProbe != nil { healer.note(flags: ModelServer.flags) }
         if site.shape == .cache { healer.note(cluster.isSynced[host] ? .complete : .waiting, of: .cache) }
         healer.note(cluster.isSynced[host] || site.hasSQL ? .complete : .waiting, of: .contact)

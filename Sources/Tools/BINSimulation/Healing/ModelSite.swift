@@ -102,8 +102,17 @@ struct ModelSite {
     var hasFloatingAddress: Bool { isPair || shape == .twoTags }
     private var takeoverTime: Int64 { shape == .slowTakeover ? 10_000 : 1500 }
 
-    /// The sharing tag of a cluster that has only one. Its server also owns the phones, and the calls without a tag.
-    var onlyTag: String? { tags.count == 1 ? Self.tag(0) : nil }
+    /// Whether all servers take requests side by side.
+    var isActive: Bool { !hasFloatingAddress && tags.count != 1 }
+
+    /// Returns the servers that serve a record. Beside several tags, only a call's own tag counts for that call.
+    func servingHosts(tag: String?, _ servers: [ModelServer]) -> [Int] {
+        let counted = tags.count > 1 ? tag.map { [$0] } : nil
+        return hosts.filter { host in
+            !servers[host].tags.isDisjoint(with: counted ?? Array(tags)) || hasFloatingAddress && hasAllAddresses(host)
+                || isActive && counted == nil
+        }
+    }
 
     var clocksAgree: Bool { skews.allSatisfy { $0 == 0 } }
 
@@ -138,6 +147,11 @@ struct ModelSite {
             && circumstances.disabledLinks.contains {
                 $0.host == host && $0.peer ?? peer == peer && $0.period.contains(now)
             }
+    }
+
+    /// The same, if the agent of that server sees it, and never loses its log.
+    func disablesInSight(_ host: Int, _ peer: Int) -> Bool {
+        host != peer && disables(host, peer) && keepsLog(of: host) && now - startedAt[host] >= 2000
     }
 
     func reaches(_ host: Int, gateway: String) -> Bool {

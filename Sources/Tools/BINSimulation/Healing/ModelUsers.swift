@@ -125,13 +125,10 @@ struct ModelUsers {
         }
     }
 
-    /// Returns the sharing tags whose servers own a record.
-    func owningTags(of subject: Subject, _ site: ModelSite) -> [String] {
-        switch subject {
-        case .phone: site.onlyTag.map { [$0] } ?? []
-        case .call(let index): calls[index].dialogs.compactMap { $0.dialog.tag ?? site.onlyTag }
-        case .gateway, .key: []
-        }
+    /// Returns the servers that serve a record, or one of the passages of a call.
+    func servingHosts(of subject: Subject, _ cluster: ModelCluster, _ site: ModelSite) -> [Int] {
+        guard case .call(let index) = subject else { return site.servingHosts(tag: nil, cluster.servers) }
+        return calls[index].dialogs.flatMap { site.servingHosts(tag: $0.dialog.tag, cluster.servers) }
     }
 
     /// Returns the forms in which a server has a record. The contacts that a phone has left behind do not count.
@@ -155,8 +152,8 @@ struct ModelUsers {
     /// Returns whether complete logs suffice to heal a record. They do not if timers or reloads can change it.
     func mustHeal(_ subject: Subject) -> Bool {
         switch subject {
-        // A new server cannot name the flags of an old one, so only the removal of the AoR shows that no ping has failed.
-        case .phone(let index): phones[index].contact.flagNames.isEmpty || removesAoRs && (index == 6 || index == 7)
+        // The removal of a phone with flags can be a timeout, because a new server cannot name the flags of an old one.
+        case .phone(let index): phones[index].contact.flagNames.isEmpty
         case .call(let index): Set(calls[index].dialogs.map(\.tag)).count == 1
         case .gateway: false
         case .key(let name): name != ModelCache.counter
