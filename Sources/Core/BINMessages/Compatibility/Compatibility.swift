@@ -25,6 +25,8 @@ public struct Compatibility: Sendable {
         public let verdict: Verdict
         /// The reason for the result; empty if the message works.
         public let detail: String
+        /// Whether the message works unless it has a Boolean dialog variable.
+        package var losesOnlyBooleans = false
     }
 
     /// The results for every message that the sender's release has, in the order of the declarations.
@@ -40,9 +42,12 @@ public struct Compatibility: Sendable {
         for role in sent {
             var judged = Compatibility.judge(role, known, receiver)
             if !sameFraming { judged = (.dropped, "the two releases frame packets differently") }
+            let losesBooleans = sender.hasBooleanVariables && !receiver.hasBooleanVariables
+            let booleanLoss = losesBooleans && judged.verdict == .works ? Compatibility.booleanLoss(in: role) : nil
+            if let booleanLoss { judged = (.loses, booleanLoss) }
             let entry = Entry(
                 capability: role.identity.capability, message: role.message, from: sender, to: receiver,
-                verdict: judged.verdict, detail: judged.detail)
+                verdict: judged.verdict, detail: judged.detail, losesOnlyBooleans: booleanLoss != nil)
             // Layouts of the same message share one entry, which shows the worst result.
             let same = entries.firstIndex { $0.capability == entry.capability && $0.message == entry.message }
             if let same {
@@ -83,6 +88,13 @@ public struct Compatibility: Sendable {
         }
         guard let read = taken.reading(role.identity.version) else { return (.dropped, refusal(role, receiver)) }
         return FieldComparison.compare(written: role.fields, read: read)
+    }
+
+    /// Returns what a release without Boolean variables loses of a message (DL-48); nil if the message has no variables.
+    private static func booleanLoss(in role: MessageRole) -> String? {
+        if role.fields.contains(where: { $0.meaning == .valueType }) { return "a Boolean variable" }
+        let hasVariables = role.fields.contains { $0.meaning == .typedVariables }
+        return hasVariables ? "a Boolean variable, and all variables after it" : nil
     }
 
     private static func refusal(_ role: MessageRole, _ receiver: Release) -> String {

@@ -152,13 +152,18 @@ public struct DialogValue: Message {
         try visitor.text("callid", &callID, .plain, "Call-ID")
         try visitor.integer("hId", &hashID, .plain, "number of the dialog in its hash bucket")
         try visitor.text("variableName", &variable, .variableName, "name of the variable")
-        try visitor.integer("valueType", &valueType, .valueType, "type of the value: 0 deleted, 1 string, 2 integer")
+        try visitor.integer(
+            "valueType", &valueType, .valueType, "type of the value: 0 deleted, 1 string, 2 integer, 3 Boolean")
         if visitor.begin(.equals(1), on: "valueType", value: valueType) {
             try visitor.text("value", &text, .variableValue, "value of a string")
             visitor.endCondition()
         }
         if visitor.begin(.equals(2), on: "valueType", value: valueType) {
             try visitor.integer("value", &integer, .plain, "value of an integer")
+            visitor.endCondition()
+        }
+        if visitor.begin(.equals(3), on: "valueType", value: valueType) {
+            try visitor.integer("value", &integer, .plain, "value of a Boolean, 0 for false; sent by 4.0.4 and later")
             visitor.endCondition()
         }
     }

@@ -31,12 +31,17 @@ public struct Release: Hashable, Comparable, Sendable {
         self.init(major, minor, patch)
     }
 
-    /// Whether OpenSIPS published the release, or may have done so since this library was written. Series before 3.6 get no
-    /// new releases, and no series has had more than 20.
-    package var isPossible: Bool { isKnown || (self >= Release(3, 6, 0) && patch < 30) }
+    /// Whether OpenSIPS may publish the release. Series before 3.6 have ended with at most 20 releases, so a far later one is a typo.
+    package var isPossible: Bool { self >= Release(3, 6, 0) || patch < 30 }
 
-    /// Whether this library knows the release. Later ones of the same series are read like the newest known one.
-    package var isKnown: Bool { Release.known.contains(self) }
+    /// Whether this library lists the release. For later ones of the same series, see ``treatedAs``.
+    package var isKnown: Bool { treatedAs == self }
+
+    /// The known release whose rules apply: this one, or the latest of its series; nil if the series is unknown.
+    package var treatedAs: Release? { index.map { Release.known[$0] } }
+
+    /// Whether the release is later than all stable series. A later patch of a stable series is not.
+    package var isInDevelopment: Bool { self >= Release(4, 1, 0) }
 
     /// The parts in one number, which orders the releases.
     var number: Int { Int(major) << 16 | Int(minor) << 8 | Int(patch) }
@@ -57,7 +62,7 @@ public struct Release: Hashable, Comparable, Sendable {
         Series(major: 3, minor: 0, lastPatch: 5), Series(major: 3, minor: 1, lastPatch: 17),
         Series(major: 3, minor: 2, lastPatch: 19), Series(major: 3, minor: 3, lastPatch: 10),
         Series(major: 3, minor: 4, lastPatch: 18), Series(major: 3, minor: 5, lastPatch: 9),
-        Series(major: 3, minor: 6, lastPatch: 8), Series(major: 4, minor: 0, lastPatch: 1),
+        Series(major: 3, minor: 6, lastPatch: 11), Series(major: 4, minor: 0, lastPatch: 4),
         Series(major: 4, minor: 1, lastPatch: 0),
     ]
 
@@ -67,7 +72,7 @@ public struct Release: Hashable, Comparable, Sendable {
     }
 
     /// The newest known stable release. The development branch does not count.
-    public static let newest = known.last { $0 < Release(4, 1, 0) } ?? Release(4, 0, 1)
+    public static let newest = known.last { !$0.isInDevelopment } ?? known[0]
 
     /// The index of the release in ``known``. Point releases newer than the last known one count as that one.
     var index: Int? {

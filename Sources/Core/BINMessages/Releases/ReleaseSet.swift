@@ -2,6 +2,8 @@
 public struct ReleaseSet: Hashable, Sendable {
     /// One bit per release, in the order of ``Release/known``.
     private var bits = SIMD4<UInt64>()
+    /// The patch number of a set that was made of one release, which may be later than the known ones. Only texts show it.
+    private var namedPatch: UInt8 = 0
 
     public init() {}
 
@@ -9,10 +11,15 @@ public struct ReleaseSet: Hashable, Sendable {
         for range in ranges { insert(range.indexes) }
     }
 
-    /// Creates a set of one release. A point release newer than the last known one counts as that one.
+    /// Creates a set of one release. A point release newer than the last known one counts as that one, but keeps its name.
     public init(_ release: Release) {
         if let index = release.index { insert(index..<index + 1) }
+        namedPatch = release.patch
     }
+
+    public static func == (left: ReleaseSet, right: ReleaseSet) -> Bool { left.bits == right.bits }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(bits) }
 
     public static let all: ReleaseSet = {
         var set = ReleaseSet()
@@ -48,6 +55,7 @@ public struct ReleaseSet: Hashable, Sendable {
     public func union(_ other: ReleaseSet) -> ReleaseSet {
         var result = self
         result.bits |= other.bits
+        result.namedPatch = 0
         return result
     }
 
@@ -75,7 +83,9 @@ public struct ReleaseSet: Hashable, Sendable {
 extension ReleaseSet: CustomStringConvertible {
     /// The releases as ranges, such as `2.4.7–2.4.11, 3.0.1–3.1.2, 3.5`. `3.5` stands for the whole series.
     public var description: String {
-        isEmpty ? "none" : ranges.map { describe($0.lowerBound, $0.upperBound) }.joined(separator: ", ")
+        guard let newest else { return "none" }
+        guard namedPatch <= newest.patch else { return "\(Release(newest.major, newest.minor, namedPatch))" }
+        return ranges.map { describe($0.lowerBound, $0.upperBound) }.joined(separator: ", ")
     }
 
     private func describe(_ firstIndex: Int, _ lastIndex: Int) -> String {

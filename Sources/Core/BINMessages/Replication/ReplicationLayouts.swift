@@ -34,7 +34,7 @@ package struct ReplicationLayouts: Sendable {
     package static func contact(withFlagBits hasBits: Bool) -> ContactLayout { hasBits ? .j : .k }
 
     /// Returns a release that sends the contacts of ``contact(withFlagBits:)``.
-    package static func release(withFlagBits hasBits: Bool) -> Release { hasBits ? Release(3, 5, 0) : Release(4, 0, 1) }
+    package static func release(withFlagBits hasBits: Bool) -> Release { hasBits ? Release(3, 5, 0) : Release(4, 0, 4) }
 
     /// Returns one release for each layout in which a contact may have been stored, newest first.
     package static func releases(storingFlagBits hasBits: Bool) -> [Release] {

@@ -7,64 +7,55 @@ public enum DialogText {
     public enum Form: Hashable, Sendable {
         /// The form up to 3.3, `name#value|`.
         case untyped
-        /// The form of 3.4 and later, `name#T#value|`, where T is 1 for a string and 2 for a decimal integer.
+        /// The form of 3.4 and later, `name#T#value|`, where T is the ``Record/type``.
         case typed
     }
 
-    /// A name and its value, with escapes resolved.
-    public struct Record: Hashable, Sendable {
-        /// The name of the variable or profile. Shared profiles end with `/b` (over BIN) or `/s` (over a cachedb).
-        public var name: [UInt8]
-        /// The type of the value: 1 for a string, 2 for a decimal integer. Always 1 in the untyped form.
-        public var type: UInt8
-        public var value: [UInt8]
-
-        public init(name: [UInt8], type: UInt8 = 1, value: [UInt8]) {
-            self.name = name
-            self.type = type
-            self.value = value
-        }
+    /// Parses all records of `text`. Returns nil if one is not readable. ``write(_:_:)`` is the inverse.
+    public static func records(_ text: RawSpan, _ form: Form) -> [Record]? {
+        let records = records(keepingUnreadable: text, form)
+        return records.allSatisfy(\.isReadable) ? records : nil
     }
 
-    /// Parses all records of `text`. Returns nil if the text is not in the given form. ``write(_:_:)`` is the inverse.
-    public static func records(_ text: RawSpan, _ form: Form) -> [Record]? {
+    /// Parses a text of an unknown release. Leaves out deleted variables, and returns nil if another record is not readable.
+    package static func records(inAnyForm text: [UInt8]) -> [Record]? {
+        let records = records(keepingUnreadableInAnyForm: text).filter { $0.type != Record.deletedType }
+        return records.allSatisfy(\.isReadable) ? records : nil
+    }
+
+    /// Parses a text without losing a byte of it (DL-47). If its syntax breaks off, the last record has the rest.
+    package static func records(keepingUnreadable text: RawSpan, _ form: Form) -> [Record] {
         var records: [Record] = []
         var position = 0
         while position < text.byteCount {
-            guard let name = part(text, &position, until: UInt8(ascii: "#")) else { return nil }
-            var type = UInt8(1)
-            if form == .typed {
-                guard position + 1 < text.byteCount, text.uint8(uncheckedAt: position + 1) == UInt8(ascii: "#") else {
-                    return nil
-                }
-                type = text.uint8(uncheckedAt: position) &- UInt8(ascii: "0")
-                guard type == 1 || type == 2 else { return nil }
-                position += 2
+            let start = position
+            guard let record = record(text, &position, form) else {
+                return records + [Record(rest: text.extracting(start...).array)]
             }
-            guard let value = part(text, &position, until: UInt8(ascii: "|")) else { return nil }
-            if type == 2 {
-                guard let number = Int32(String(decoding: value, as: UTF8.self)), Array("\(number)".utf8) == value
-                else {
-                    return nil
-                }
-            }
-            records.append(Record(name: name, type: type, value: value))
+            records.append(record)
         }
         return records
     }
 
-    /// Parses a text of an unknown release. The older form cannot be mistaken for the newer one, because it escapes `#`.
-    package static func records(inAnyForm text: [UInt8]) -> [Record]? {
-        unsafe records(text.span.bytes, .typed) ?? records(text.span.bytes, .untyped)
+    /// Parses a text of an unknown release without losing a byte. The first record shows the form, because the older one escapes `#`.
+    package static func records(keepingUnreadableInAnyForm text: [UInt8]) -> [Record] {
+        let typed = unsafe records(keepingUnreadable: text.span.bytes, .typed)
+        guard typed.first?.isRest == true else { return typed }
+        return unsafe records(keepingUnreadable: text.span.bytes, .untyped)
     }
 
+    /// Returns the text of some records. Those that are not readable keep their bytes in both forms.
     public static func write(_ records: [Record], _ form: Form) -> [UInt8] {
         var text: [UInt8] = []
         for record in records {
+            guard !record.isRest else {
+                text += record.value
+                continue
+            }
             escape(record.name, into: &text)
             text.append(UInt8(ascii: "#"))
-            if form == .typed {
-                text.append(UInt8(ascii: "0") + record.type)
+            if form == .typed || !record.isReadable {
+                text.append(UInt8(ascii: "0") &+ record.type)
                 text.append(UInt8(ascii: "#"))
             }
             escape(record.value, into: &text)
@@ -73,23 +64,41 @@ public enum DialogText {
         return text
     }
 
-    /// Returns whether `text` has the given form, without copying anything.
+    /// Returns the text that a release reads. Booleans become integers for a release without them (DL-48).
+    package static func write(_ records: [Record], for release: Release) -> [UInt8] {
+        let form: Form = release >= Release(3, 4, 0) ? .typed : .untyped
+        return write(release.hasBooleanVariables ? records : records.map(\.withoutBoolean), form)
+    }
+
+    /// Returns whether `text` has the syntax of a form, whatever its types are. Copies nothing.
     static func isWellFormed(_ text: Text, _ form: Form, in source: RawSpan) -> Bool {
         guard let bytes = try? text.bytes(in: source) else { return false }
         var position = 0
         while position < bytes.byteCount {
             guard skipPart(bytes, &position, until: UInt8(ascii: "#")) else { return false }
-            if form == .typed {
-                guard position + 1 < bytes.byteCount, bytes.uint8(uncheckedAt: position + 1) == UInt8(ascii: "#") else {
-                    return false
-                }
-                let type = bytes.uint8(uncheckedAt: position)
-                guard type == UInt8(ascii: "1") || type == UInt8(ascii: "2") else { return false }
-                position += 2
-            }
+            guard type(bytes, &position, form) != nil else { return false }
             guard skipPart(bytes, &position, until: UInt8(ascii: "|")) else { return false }
         }
         return true
+    }
+
+    /// Reads one record. Returns nil if the text is malformed.
+    private static func record(_ text: RawSpan, _ position: inout Int, _ form: Form) -> Record? {
+        guard let name = part(text, &position, until: UInt8(ascii: "#")), let type = type(text, &position, form),
+            let value = part(text, &position, until: UInt8(ascii: "|"))
+        else { return nil }
+        return Record(name: name, type: type, value: value)
+    }
+
+    /// Reads the type of a record, and skips the `#` after it. Returns nil if the text is malformed.
+    private static func type(_ text: RawSpan, _ position: inout Int, _ form: Form) -> UInt8? {
+        guard form == .typed else { return Record.stringType }
+        guard position + 1 < text.byteCount, text.uint8(uncheckedAt: position + 1) == UInt8(ascii: "#") else {
+            return nil
+        }
+        let type = text.uint8(uncheckedAt: position) &- UInt8(ascii: "0")
+        position += 2
+        return type <= 9 || type == Record.unnamedType ? type : nil
     }
 
     private static func isSpecial(_ byte: UInt8) -> Bool {

@@ -154,7 +154,7 @@ extension Meaning {
         case .dialogState: (1, ["unconfirmed", "early", "confirmed, no ACK", "confirmed", "deleted"])
         case .algorithm: (0, ["none", "TAILDROP", "RED", "FEEDBACK", "NETWORK", "SBT"])
         case .matchMode: (-1, ["default", "contact", "contact and Call-ID", "URI parameters"])
-        case .valueType: (0, ["none", "string", "integer"])
+        case .valueType: (0, ["none", "string", "integer", "Boolean"])
         case .transport: (1, ["UDP", "TCP", "TLS", "SCTP", "WS", "WSS", "IPsec"])
         case .entityType: (0, ["server", "client"])
         case .entityState:

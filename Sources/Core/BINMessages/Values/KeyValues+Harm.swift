@@ -24,7 +24,7 @@ extension KeyValues {
 
     private static func checkHarm(_ text: RawSpan, isOfAoR: Bool) throws(ProductionFailure) {
         guard !text.isEmpty else { return }
-        guard let entries = parse(text, isTolerant: true, other: .integer(0)) else {
+        guard let entries = parse(text, other: .integer(0))?.entries else {
             let brackets = (0..<text.byteCount).count { text.uint8(uncheckedAt: $0) | 0x20 == UInt8(ascii: "{") }
             guard brackets > mostBrackets else { return }
             throw .outOfRange(field: "the depth of kv", value: Int64(brackets))

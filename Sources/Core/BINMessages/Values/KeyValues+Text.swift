@@ -13,11 +13,12 @@ extension KeyValues.Value: ExpressibleByStringLiteral, ExpressibleByIntegerLiter
 }
 
 extension KeyValues {
-    public var isEmpty: Bool { entries.isEmpty }
+    public var isEmpty: Bool { entries.isEmpty && isReadable }
 
     /// Whether a key or value contains a zero byte, at which servers would cut the text off.
     var hasZeroByte: Bool {
-        entries.contains { entry in
+        if unreadableText?.contains(0) == true { return true }
+        return entries.contains { entry in
             if entry.key.utf8.contains(0) { return true }
             return if case .string(let string) = entry.value { string.utf8.contains(0) } else { false }
         }
@@ -61,6 +62,10 @@ extension KeyValues {
     }
 
     func append(to texts: inout TextArena) {
+        if let unreadableText {
+            _ = texts.add(unreadableText)
+            return
+        }
         guard !entries.isEmpty else { return }
         var separator = UInt8(ascii: "{")
         for index in entries.indices {

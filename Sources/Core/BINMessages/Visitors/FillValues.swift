@@ -26,7 +26,7 @@ package struct FillValues: Sendable {
         case .algorithm: 0...5
         case .dialogState: 1...5
         case .matchMode: -1...2
-        case .valueType: 0...2
+        case .valueType: 0...3
         case .transport: 1...7
         case .entityState: 0...7
         case .tupleInfo, .mediaLeg, .pipeFlags, .memberStatus: 0...3

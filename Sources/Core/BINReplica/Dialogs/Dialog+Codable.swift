@@ -23,6 +23,21 @@ extension Dialog: Hashable, Codable {
     private struct Variable: Hashable, Codable {
         var name, value: String
         var isInteger: Bool
+        /// Nil for strings and integers, which are all that earlier versions know.
+        var type: UInt8?
+
+        init(_ record: DialogText.Record) {
+            name = String(wire: record.name)
+            value = String(wire: record.value)
+            isInteger = record.type == DialogText.Record.integerType || record.isBoolean
+            type = record.type == impliedType ? nil : record.type
+        }
+
+        private var impliedType: UInt8 { isInteger ? DialogText.Record.integerType : DialogText.Record.stringType }
+
+        var record: DialogText.Record {
+            DialogText.Record(name: name.wireBytes, type: type ?? impliedType, value: value.wireBytes)
+        }
     }
 
     private struct Fields: Hashable, Codable {
@@ -33,14 +48,12 @@ extension Dialog: Hashable, Codable {
         var caller, callee: Leg
         var variables: [Variable]
         var profiles: [ProfileLink]
+        var unreadableProfiles: String?
         var sender: Int32 = 0
     }
 
     private var fields: Fields {
-        let variables: [Variable] = variables.map {
-            Variable(name: String(wire: $0.name), value: String(wire: $0.value), isInteger: $0.type == 2)
-        }
-        return Fields(
+        Fields(
             id: id, callID: callID, fromTag: fromTag, toTag: toTag, fromURI: fromURI, toURI: toURI,
             mangledFromURI: string(state.mangledFromURI), mangledToURI: string(state.mangledToURI),
             onAnswerRoute: string(state.onAnswerRoute), onTimeoutRoute: string(state.onTimeoutRoute),
@@ -48,8 +61,9 @@ extension Dialog: Hashable, Codable {
             timeout: state.timeout, flags: state.flags, userFlags: state.userFlags, moduleFlags: state.moduleFlags,
             optionsPingInterval: state.optionsPingInterval, reInvitePingInterval: state.reInvitePingInterval,
             caller: Leg(state.caller, string), callee: Leg(state.callee, string),
-            variables: variables.sorted { $0.name < $1.name },
-            profiles: links.sorted { ($0.profile, $0.suffix, $0.value) < ($1.profile, $1.suffix, $1.value) })
+            variables: variables.map(Variable.init).sorted { $0.name < $1.name },
+            profiles: links.sorted { ($0.profile, $0.suffix, $0.value) < ($1.profile, $1.suffix, $1.value) },
+            unreadableProfiles: unreadableProfiles.isEmpty ? nil : String(wire: unreadableProfiles))
     }
 
     public static func == (left: Dialog, right: Dialog) -> Bool { left.fields == right.fields }
@@ -73,9 +87,9 @@ extension Dialog: Hashable, Codable {
         fields.callee.fill(&state.callee, add)
         self.init(state, texts: texts.bytes, sender: fields.sender, bucket: UInt32(fields.id >> 32))
         links = fields.profiles
-        variables = fields.variables.map {
-            DialogText.Record(name: $0.name.wireBytes, type: $0.isInteger ? 2 : 1, value: $0.value.wireBytes)
-        }
+        unreadableProfiles = fields.unreadableProfiles?.wireBytes ?? []
+        let records = fields.variables.map(\.record)
+        variables = records.filter { !$0.isRest } + records.filter(\.isRest)
     }
 
     public func encode(to encoder: any Swift.Encoder) throws {

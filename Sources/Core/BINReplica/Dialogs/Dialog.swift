@@ -29,6 +29,18 @@ public struct ProfileLink: Hashable, Codable, Sendable {
             profile: String(wire: profile), suffix: suffix,
             value: String(wire: value))
     }
+
+    /// Parses the text of the profiles of a dialog, in the form of any release. Returns nil if a part cannot be read.
+    package static func links(in text: [UInt8]) -> Set<ProfileLink>? {
+        let records = DialogText.records(keepingUnreadableInAnyForm: text)
+        guard records.allSatisfy(\.isProfile) else { return nil }
+        return Set(records.map { ProfileLink(name: $0.name, value: $0.value) })
+    }
+}
+
+extension DialogText.Record {
+    /// Whether the record can be one of a profile, which has only strings (DL-9).
+    fileprivate var isProfile: Bool { type == Self.stringType }
 }
 
 /// A replicated dialog (Spec/dialog.md).
@@ -37,9 +49,12 @@ public struct Dialog: Sendable {
     public internal(set) var state: DialogState
     public internal(set) var texts: [UInt8]
     /// The variables in order of arrival, without escapes (DL-8). Values may be any bytes.
+    /// Those that cannot be read are included, with a type other than 1 to 3.
     public internal(set) var variables: [DialogText.Record] = []
     /// The profiles that count the dialog.
     public internal(set) var links: [ProfileLink] = []
+    /// The part of the text of the profiles that cannot be read, as it came (DL-47).
+    var unreadableProfiles: [UInt8] = []
     /// The node that sent the last change of the dialog.
     public internal(set) var sender: Int32
     /// The hash bucket of the Call-ID.
@@ -57,15 +72,13 @@ public struct Dialog: Sendable {
     }
 
     /// Creates a dialog from stored fields, in which variables and profiles have the form of any release.
-    /// - Returns: nil if they have none of these forms.
-    package init?(_ state: DialogState, texts: [UInt8], id: UInt64) {
+    package init(_ state: DialogState, texts: [UInt8], id: UInt64) {
         self.init(state, texts: texts, sender: 0, bucket: UInt32(id >> 32))
-        guard let variables = DialogText.records(inAnyForm: Array(bytes(state.variables))),
-            let profiles = DialogText.records(inAnyForm: Array(bytes(state.profiles)))
-        else { return nil }
+        let variables = DialogText.records(keepingUnreadableInAnyForm: Array(bytes(state.variables)))
+        let profiles = DialogText.records(keepingUnreadableInAnyForm: Array(bytes(state.profiles)))
         (self.state.variables, self.state.profiles) = (Text(), Text())
         self.state.hashID = Int32(truncatingIfNeeded: id)
-        set(variables)
+        set(all: variables)
         _ = link(profiles, isNew: true)
     }
 
@@ -121,7 +134,7 @@ public struct Dialog: Sendable {
     }
 
     public func variable(_ name: String) -> [UInt8]? {
-        variables.first { $0.name.elementsEqual(name.utf8) }?.value
+        variables.first { $0.name.elementsEqual(name.utf8) && !$0.isRest }?.value
     }
 
     /// The sharing tag of the dialog, from its variable `dlgX_shtag` (DL-11).
@@ -129,26 +142,49 @@ public struct Dialog: Sendable {
 
     package static let tagVariable = "dlgX_shtag"
 
+    /// Whether a damaged text may hide the ``sharingTag``. Such a dialog must not be taken for one without a tag.
+    package var hasUnknownTag: Bool { variables.last?.isRest == true && sharingTag == nil }
+
+    /// Whether all variables and profiles can be read.
+    package var isReadable: Bool { unreadableProfiles.isEmpty && variables.allSatisfy(\.isReadable) }
+
+    /// Whether a text has a part that is not even a variable of an unknown type.
+    package var hasDamagedText: Bool { variables.last?.isRest == true || !unreadableProfiles.isEmpty }
+
+    package var hasBooleanVariable: Bool { variables.contains(where: \.isBoolean) }
+
     /// The approximate memory of the dialog in bytes.
     var size: Int {
-        texts.count + variables.reduce(0) { $0 + $1.name.count + $1.value.count + 48 } + links.count * 64 + 512
+        let variableBytes = variables.reduce(0) { $0 + $1.name.count + $1.value.count + 48 }
+        return texts.count + variableBytes + links.count * 64 + unreadableProfiles.count + 512
     }
 
     /// The profile memberships as records for packets (DL-9).
     package var profileRecords: [DialogText.Record] {
-        links.map { DialogText.Record(name: ($0.profile + $0.suffix).wireBytes, value: $0.value.wireBytes) }
+        let records = links.map {
+            DialogText.Record(name: ($0.profile + $0.suffix).wireBytes, value: $0.value.wireBytes)
+        }
+        return unreadableProfiles.isEmpty ? records : records + [DialogText.Record(rest: unreadableProfiles)]
     }
 
     // MARK: Changes
 
-    /// Sets the given variables and keeps the others (DL-12).
-    mutating func set(_ records: [DialogText.Record]) {
-        for record in records {
-            if let index = variables.firstIndex(where: { $0.name == record.name }) {
-                variables[index] = record
-            } else {
-                variables.append(record)
-            }
+    /// Sets the variables of a text and keeps the others (DL-12). The text replaces the rest of a damaged earlier one.
+    mutating func set(all records: [DialogText.Record]) {
+        if !records.isEmpty, variables.last?.isRest == true { variables.removeLast() }
+        for record in records { set(record) }
+    }
+
+    /// Sets or deletes one variable. The rest of a damaged text stays last, because no record can be read after it.
+    mutating func set(_ record: DialogText.Record) {
+        let end = variables.count - (variables.last?.isRest == true ? 1 : 0)
+        let index = record.isRest ? nil : variables[..<end].firstIndex { $0.name == record.name }
+        if record.type == DialogText.Record.deletedType {
+            if let index { variables.remove(at: index) }
+        } else if let index {
+            variables[index] = record
+        } else {
+            variables.insert(record, at: end)
         }
     }
 
@@ -156,7 +192,8 @@ public struct Dialog: Sendable {
     mutating func link(_ records: [DialogText.Record], isNew: Bool) -> [ProfileLink] {
         let known = links
         var added: [ProfileLink] = []
-        for record in records {
+        if !records.isEmpty { unreadableProfiles = DialogText.write(records.filter { !$0.isProfile }, .typed) }
+        for record in records where record.isProfile {
             let link = ProfileLink(name: record.name, value: record.value)
             let isKnown =
                 isNew

@@ -30,7 +30,7 @@ extension DialogMessage {
     func array(_ text: Text) -> [UInt8] { bytes(text).array }
 
     func records(_ text: Text) -> [DialogText.Record] {
-        DialogText.records(bytes(text), layout.hasTypedValues ? .typed : .untyped) ?? []
+        DialogText.records(keepingUnreadable: bytes(text), layout.hasTypedValues ? .typed : .untyped)
     }
 }
 
@@ -82,7 +82,7 @@ extension DialogStore {
             return changes.ignore(.dialog(DialogHandle(serial: found)), .knownDialog)
         }
         if isChunk, isSyncing, rules.dropsUnsynced {
-            let tag = message.records(state.variables).first { $0.name.elementsEqual("dlgX_shtag".utf8) }
+            let tag = message.records(state.variables).first { $0.name.elementsEqual(Dialog.tagVariable.utf8) }
             guard isAwaited(tag.map { String(decoding: $0.value, as: UTF8.self) }) else {
                 return changes.ignore(.packet, .tagNotSynced)
             }
@@ -112,7 +112,7 @@ extension DialogStore {
         if message.layout < .e2_4 { kept.flags &= ~0x80 }
         var dialog = Dialog(
             kept, texts: texts, sender: message.sender, bucket: bucket(message.bytes(state.callID)))
-        dialog.set(variables)
+        dialog.set(all: variables)
         _ = dialog.link(profiles, isNew: true)
         dialog.isSynced = isSynced
         changes.append(.dialog(add(dialog)), .inserted)
@@ -154,7 +154,7 @@ extension DialogStore {
         dialogs[found] = nil
         if dialog.listing != nil { takeAll(of: state, into: &dialog, message) }
         take(state, into: &dialog, message)
-        dialog.set(message.records(state.variables))
+        dialog.set(all: message.records(state.variables))
         count(dialog.link(message.records(state.profiles), isNew: false), by: 1)
         dialog.sender = message.sender
         dialogs[found] = dialog
@@ -244,6 +244,11 @@ extension DialogStore {
         guard let found = serial(callID: value.callID, hashID: value.hashID, message) else {
             return changes.ignore(.dialog(nil), .unknownDialog)
         }
+        // A value of an unknown type is no deletion. As a lost packet, it lets a follower read the call again.
+        guard let type = UInt8(exactly: value.valueType), type <= DialogText.Record.booleanType else {
+            return changes.ignore(
+                .packet, .unreadable(WireError(.valueOutOfRange, at: value.variable.range.upperBound)))
+        }
         let name = message.array(value.variable)
         guard bytes + message.packet.byteCount < limits.bytes else {
             return changes.ignore(.dialog(DialogHandle(serial: found)), .limit(.memory))
@@ -251,12 +256,9 @@ extension DialogStore {
         changes.noteFormer(dialogs[found])
         bytes -= dialogs[found]?.size ?? 0
         defer { bytes += dialogs[found]?.size ?? 0 }
-        switch value.valueType {
-        case 1: dialogs[found]?.set([DialogText.Record(name: name, type: 1, value: message.array(value.text))])
-        case 2:
-            dialogs[found]?.set([DialogText.Record(name: name, type: 2, value: Array("\(value.integer)".utf8))])
-        default: dialogs[found]?.variables.removeAll { $0.name == name }
-        }
+        let isString = type == DialogText.Record.stringType
+        let text = isString ? message.array(value.text) : Array("\(value.integer)".utf8)
+        dialogs[found]?.set(DialogText.Record(name: name, type: type, value: text))
         dialogs[found]?.sender = message.sender
         changes.append(.dialog(DialogHandle(serial: found)), .updated)
     }

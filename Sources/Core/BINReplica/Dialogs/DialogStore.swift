@@ -142,6 +142,8 @@ public struct DialogStore: Sendable {
         guard rules.dropsUnsynced else { return }
         for serial in dialogs.keys.sorted() {
             guard let dialog = dialogs[serial], !dialog.isSynced, isAwaited(dialog.sharingTag) else { continue }
+            // A sync of some tags says nothing about a dialog that may have another one.
+            guard awaitedTags == nil || !dialog.hasUnknownTag else { continue }
             remove(serial)
             changes.append(.dialog(DialogHandle(serial: serial)), .deleted)
         }

@@ -75,7 +75,7 @@ package struct Follower: Sendable {
     /// Takes the rules of the copied server. Those of its release apply from the next read on.
     /// - Parameter matching: nil if it is unknown.
     package mutating func adoptRules(of release: Release?, matching: ContactRules.MatchingMode?) {
-        replica.configuration.release = release.flatMap { $0.isKnown ? $0 : nil } ?? .newest
+        replica.configuration.release = release?.treatedAs ?? .newest
         replica.setMatchingMode(matching)
         recoveries[.contact]?.fresh?.setMatchingMode(matching)
     }

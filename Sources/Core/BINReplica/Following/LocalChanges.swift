@@ -69,7 +69,7 @@ package struct LocalChanges: Sendable {
 
     private mutating func adopt(_ release: Release?) {
         (self.release, messages) = (release, ReleaseMessages(release ?? .newest))
-        acceptance = release?.isKnown == true ? [:] : nil
+        acceptance = release?.treatedAs == nil ? nil : [:]
     }
 
     /// Notes the release that the server names. Another one is a gap, because its first packets were read by the former rules.

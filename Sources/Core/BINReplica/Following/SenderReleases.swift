@@ -25,7 +25,7 @@ package struct SenderReleases: Sendable {
 
     /// Notes the release that a server names. A new one overrules the packets so far, which can be those of its former run.
     package mutating func note(named release: Release?, by node: Int32) {
-        guard exchange(&named[node], with: release) != release, let release, release.isKnown else { return }
+        guard exchange(&named[node], with: release) != release, let release = release?.treatedAs else { return }
         if senders[node]?.possible.contains(release) == false { forget(node) }
     }
 
@@ -62,7 +62,7 @@ package struct SenderReleases: Sendable {
         var detector = detectors.removeValue(forKey: node) ?? ReleaseDetector()
         // The detector names only published releases. Packets that fit none of them come from the development branch.
         let published = detector.release(ofSenderOf: bytes, header)
-        if let release = published ?? detector.releases.releases.first.flatMap({ $0 > .newest ? $0 : nil }) {
+        if let release = published ?? detector.releases.releases.first.flatMap({ $0.isInDevelopment ? $0 : nil }) {
             if release != sender.release { (sender.forms, sender.packets) = ([], 0) }
             sender.packets += 1
             (sender.release, sender.possible) = (release, detector.releases)

@@ -47,16 +47,21 @@ extension Dialog {
     }
 
     fileprivate mutating func keepContext(of known: Dialog) {
+        unreadableProfiles = known.unreadableProfiles
         guard listing?.hasContext == true else { return (variables, links) = (known.variables, known.links) }
         // The text of a value is ambiguous, and the bytes of a packet are exact.
         let exact = Dictionary(known.variables.map { ($0.name, $0) }) { first, _ in first }
         variables = variables.map { listed in
-            guard let old = exact[listed.name], old.type == listed.type else { return listed }
+            guard let old = exact[listed.name] else { return listed }
+            // A list does not show the number of an unknown type, and may show its value like that of a known one.
+            guard old.isReadable else { return old }
+            guard old.type == listed.type else { return listed }
             return old == listed || ListedValue.text(of: old.value) == ListedValue.text(of: listed.value) ? old : listed
         }
         for name in Self.consumedVariables where !variables.contains(where: { $0.name == name }) {
             if let old = exact[name] { variables.append(old) }
         }
+        variables += known.variables.filter(\.isRest)
         // A server lists no suffix, and may have profiles that differ only in it.
         let suffixes = Dictionary(grouping: known.links) { [$0.profile, $0.value] }
         var seen: Set<ProfileLink> = []

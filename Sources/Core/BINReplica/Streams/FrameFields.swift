@@ -21,6 +21,11 @@ extension DialogState {
     }
 }
 
+extension ProfileLink {
+    /// The suffix of the entry that has the unreadable text of the profiles. Released programs expect no further field.
+    fileprivate static let unreadableSuffix = "?"
+}
+
 extension ContactRecord {
     /// Calls `body` with each text that a frame has. Released programs read exactly these twelve.
     @inline(__always)
@@ -116,8 +121,13 @@ extension [UInt8] {
             put(variable.type)
             put(bytes: variable.value)
         }
-        put(count: dialog.links.count)
-        for link in dialog.links { for text in [link.profile, link.suffix, link.value] { put(text: text) } }
+        var links = dialog.links
+        if !dialog.unreadableProfiles.isEmpty {
+            let text = String(wire: dialog.unreadableProfiles)
+            links.append(ProfileLink(profile: "", suffix: ProfileLink.unreadableSuffix, value: text))
+        }
+        put(count: links.count)
+        for link in links { for text in [link.profile, link.suffix, link.value] { put(text: text) } }
     }
 }
 
@@ -222,6 +232,9 @@ struct FrameReader {
         var dialog = Dialog(state, texts: texts.bytes, sender: sender, bucket: bucket)
         dialog.variables = list { DialogText.Record(name: $0.text(), type: $0.number(), value: $0.text()) }
         dialog.links = list { ProfileLink(profile: $0.string(), suffix: $0.string(), value: $0.string()) }
+        if dialog.links.last?.suffix == ProfileLink.unreadableSuffix {
+            dialog.unreadableProfiles = dialog.links.removeLast().value.wireBytes
+        }
         return dialog
     }
 }

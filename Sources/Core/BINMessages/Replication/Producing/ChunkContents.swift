@@ -55,7 +55,7 @@ public struct ChunkContents: ~Copyable, Sendable {
         chunk.content = dialog
         arena.clear()
         _ = arena.add(texts)
-        chunk.content.set(variables, profiles, in: dialogLayout, &arena)
+        chunk.content.set(variables, profiles, for: release, &arena)
         return try ChunkContents.encode(&chunk, from: arena, in: dialogLayout, dialogVersion, with: &writer)
     }
 

@@ -67,7 +67,9 @@ extension Contact {
             record.forEachText { name, text in strings.append((name.description, texts[text])) }
             try TextArena.check(strings)
         }
-        if !KeyValues.isSingleString(record.keyValues, in: texts.span) { try checkKeyValues() }
+        if hasUnreadableKeyValues || !KeyValues.isSingleString(record.keyValues, in: texts.span) {
+            try checkKeyValues()
+        }
     }
 
     @inline(never)

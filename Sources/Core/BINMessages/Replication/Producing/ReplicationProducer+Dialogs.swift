@@ -19,7 +19,7 @@ extension ReplicationProducer {
         message.content.serverID = routing.source
         arena.clear()
         _ = arena.add(texts)
-        message.content.set(variables, profiles, in: layout, &arena)
+        message.content.set(variables, profiles, for: release, &arena)
         try ReplicationProducer.write(
             &message, in: layout, version: layouts.dialogVersion, from: arena, routing: routing, with: &writer)
         return copyPacket()
@@ -44,13 +44,12 @@ extension ReplicationProducer {
 }
 
 extension DialogState {
-    /// Adds variables and profiles to `arena`, in the form of a layout.
+    /// Adds variables and profiles to `arena`, in the form that a release reads.
     mutating func set(
-        _ variables: [DialogText.Record], _ profiles: [DialogText.Record], in layout: DialogLayout,
+        _ variables: [DialogText.Record], _ profiles: [DialogText.Record], for release: Release,
         _ arena: inout TextArena
     ) {
-        let form: DialogText.Form = layout.hasTypedValues ? .typed : .untyped
-        self.variables = arena.add(DialogText.write(variables, form))
-        self.profiles = arena.add(DialogText.write(profiles, form))
+        self.variables = arena.add(DialogText.write(variables, for: release))
+        self.profiles = arena.add(DialogText.write(profiles, for: release))
     }
 }

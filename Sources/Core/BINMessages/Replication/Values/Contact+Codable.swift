@@ -8,6 +8,7 @@ extension Contact: Codable {
         var q, cseq, flags, methods, branchFlagBits: Int32
         var branchFlags: [String]
         var matching: ContactMatching?
+        var hasUnreadableKeyValues: Bool?
     }
 
     public init(from decoder: any Swift.Decoder) throws {
@@ -23,7 +24,7 @@ extension Contact: Codable {
         matching = fields.matching ?? .receiverDefault
         let text = fields.keyValues.wireBytes
         keyValues = unsafe KeyValues(received: text.span.bytes)
-        if keyValues.isEmpty, !text.isEmpty, fields.keyValues != "{}" {
+        if hasUnreadableKeyValues, fields.hasUnreadableKeyValues != true {
             throw DecodingError.dataCorrupted(
                 .init(codingPath: decoder.codingPath, debugDescription: "keyValues is not a flat JSON object"))
         }
@@ -35,7 +36,8 @@ extension Contact: Codable {
             attributes: attributes, received: received, instance: instance, socket: socket, keyValues: keyValues.text,
             id: id?.value, expires: expires, lastModified: lastModified, q: q, cseq: cseq, flags: flags.rawValue,
             methods: methods.rawValue, branchFlagBits: branchFlags.bits, branchFlags: branchFlags.names,
-            matching: matching == .receiverDefault ? nil : matching
+            matching: matching == .receiverDefault ? nil : matching,
+            hasUnreadableKeyValues: hasUnreadableKeyValues ? true : nil
         ).encode(to: encoder)
     }
 }

@@ -16,6 +16,8 @@ public struct Contact: Sendable {
     private var hasID = false
     /// Whether a name in ``branchFlags`` is empty or has a space. All names then count as one, which producers refuse.
     private(set) var hasBadFlagName = false
+    /// Whether ``keyValues`` came as a text that cannot be read completely, and that is kept unchanged.
+    package private(set) var hasUnreadableKeyValues = false
     /// The seconds for which the contact lasts from each time that it is published; 0 if ``expires`` is fixed.
     package var lifetime: UInt32 = 0
     public var matching: ContactMatching = .receiverDefault
@@ -168,8 +170,8 @@ public struct Contact: Sendable {
         set { record.lastModified = newValue }
     }
     /// The key/values of the contact. Sent in inserts of 3.0 and later, and in updates of 2.4.2 and later. An empty map
-    /// in an update does not change the map of the receiver (UL-11). Invalid text from a peer becomes an empty map
-    /// (UL-12).
+    /// in an update does not change the map of the receiver (UL-11). Invalid text from a peer has no entries,
+    /// but is kept (UL-53).
     public var keyValues: KeyValues {
         get { KeyValues(received: texts.bytes(of: record.keyValues)) }
         @inlinable set { store(newValue) }
@@ -232,6 +234,7 @@ extension Contact {
     mutating func store(_ map: borrowing KeyValues) {
         makeRoom()
         record.keyValues = texts.add(map)
+        hasUnreadableKeyValues = !map.isReadable
         if !texts.isPlain(record.keyValues) { isPlain = false }
     }
 
