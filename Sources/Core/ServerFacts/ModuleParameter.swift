@@ -66,7 +66,7 @@ package struct ModuleParameter: Sendable {
 
     /// Returns the parameters of a module in a release. A point release that is not known yet has those of the newest known one.
     package static func all(of module: String, in release: Release) -> [ModuleParameter] {
-        let known = ReleaseSet(release).newest ?? release
+        let known = release.treatedAs ?? release
         return (byModule[module] ?? []).filter { $0.releases.contains { $0.contains(known) } }
     }
 

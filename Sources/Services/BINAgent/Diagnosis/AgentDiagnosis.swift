@@ -14,7 +14,7 @@ import Scheduling
 final class AgentDiagnosis: Sendable {
     private struct State {
         var failures = LastingFailures()
-        var survey = SocketSurvey()
+        var survey = ReplicaSurvey()
         /// The end of the latest survey, and the version of the replica at its start.
         var surveyed: (time: TimePoint, version: Int)?
         var surveyVersion: Int?
@@ -71,7 +71,7 @@ final class AgentDiagnosis: Sendable {
 
     private func surveySockets() {
         let version = own.replica.version
-        let result: RecordSockets? = state.act { state in
+        let result: ReplicaSurvey.Result? = state.act { state in
             if state.surveyVersion == nil, let last = state.surveyed {
                 let pause = last.version == version ? Self.surveyPause.idle : Self.surveyPause.busy
                 guard .now - last.time >= pause else { return nil }
