@@ -10,6 +10,9 @@ from typing import Any, Literal, Union
 Kind = Literal["contact", "dialog", "profile", "pipe"]
 Algorithm = Literal["TAILDROP", "RED", "FEEDBACK", "NETWORK", "SBT"]
 
+# The type of a Boolean variable (Spec/dialog.md, DL-7).
+_BOOLEAN = 3
+
 
 def _text(value: Any) -> Any:
     if isinstance(value, dict) and value.keys() == {"hex"}:
@@ -65,13 +68,16 @@ class Contact:
     #: Names from OpenSIPS 3.6 on, otherwise bits.
     branch_flags: list[str] | int = field(default_factory=list)
     methods: list[str] | None = None
-    key_values: dict[str, str | int] = field(default_factory=dict)
+    #: A text of the cluster that cannot be read is a string, as it came.
+    key_values: dict[str, str | int] | Any = field(default_factory=dict)
     last_modified: int | None = None
     id: int | None = None
 
     @property
     def sharing_tag(self) -> str | None:
         """The tag whose server pings the phone, if the servers have the `pinging_mode` "ownership"."""
+        if isinstance(self.key_values, str):
+            raise ValueError(f"the key/values of {self.aor} cannot be read, so its sharing tag is unknown")
         tag = self.key_values.get("_st")
         return tag if isinstance(tag, str) else None
 
@@ -108,16 +114,22 @@ class Dialog:
     #: 3 is answered, 4 acknowledged.
     state: int
     start: int
+    #: Strings, integers and Booleans. A text that cannot be read is the only value, and has an empty name.
     variables: dict[str, Any]
-    #: Pairs of name and value.
+    #: Pairs of name and value. A text that cannot be read has an empty name, too.
     profiles: list[tuple[str, str]]
     fields: dict[str, Any] = field(repr=False)
 
     @classmethod
     def _read(cls, record: dict[str, Any]) -> Dialog:
+        def value(item: dict[str, Any]) -> Any:
+            return bool(item["value"]) if item.get("type") == _BOOLEAN else _text(item["value"])
+
         def pairs(key: str) -> list[tuple[str, Any]]:
-            items = record.get(key)
-            return [(_text(item["name"]), _text(item["value"])) for item in items] if isinstance(items, list) else []
+            items = record.get(key) or []
+            if not isinstance(items, list):
+                return [("", _text(items))]
+            return [(_text(item["name"]), value(item)) for item in items]
 
         keys = ("callid", "fromUri", "toUri", "fromTag", "toTag", "state", "startTs")
         values: list[Any] = [*(_text(record[key]) for key in keys), dict(pairs("vars")), pairs("profiles"), record]

@@ -1,5 +1,6 @@
 package import BINFormats
 import BINMessages
+import BINWire
 
 extension ListedRecord {
     /// The fields of a stored JSON object that listings show and filters can search.
@@ -8,6 +9,11 @@ extension ListedRecord {
         ("callid", .text, .plain), ("cseq", .integer, .plain), ("expires", .integer, .unixTime),
         ("userAgent", .text, .plain), ("sock", .text, .plain), ("fromUri", .text, .uri), ("toUri", .text, .uri),
         ("state", .integer, .dialogState), ("startTs", .integer, .unixTime), ("timeout", .integer, .unixTime),
+    ]
+
+    /// The fields that are stored as a text only if they cannot be read as a list or an object.
+    private static let structured: [(name: StaticString, meaning: Meaning)] = [
+        ("kv", .keyValues), ("vars", .typedVariables), ("profiles", .typedProfiles),
     ]
 
     /// Parses the JSON object that a mirror stored. Returns nil if `text` is not a JSON object with members.
@@ -23,6 +29,9 @@ extension ListedRecord {
             } else if kind != .text, let value = object[name.description]?.bits64 {
                 append(name, value, meaning)
             }
+        }
+        for (name, meaning) in ListedRecord.structured {
+            if let text = object[name.description]?.bytes { append(name, String(wire: text), meaning) }
         }
     }
 

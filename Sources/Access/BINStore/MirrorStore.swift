@@ -86,7 +86,7 @@ package struct RecoverableRecords: Sendable {
 
     /// - Parameter dialog: nil for a stored call that cannot be read.
     mutating func add(_ dialog: Dialog?) {
-        if let dialog { records.append(.dialog(dialog)) } else { damaged += 1 }
+        if let dialog, !dialog.hasDamagedText { records.append(.dialog(dialog)) } else { damaged += 1 }
     }
 }
 

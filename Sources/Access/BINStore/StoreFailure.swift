@@ -1,3 +1,5 @@
+import BINWire
+
 /// The reason why a store could not be opened, read or written.
 public struct StoreFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// One sentence that also names the store.
@@ -12,6 +14,12 @@ public struct StoreFailure: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension StoreFailure {
+    init(unreadableProfilesOf callID: String) {
+        self.init(
+            "the profiles of the call \(String(callID.prefix(200)).printable) cannot be read, so calls cannot be counted"
+        )
+    }
+
     /// The refusal of data in a format that this build does not know.
     init(_ subject: String, hasVersion found: String, insteadOf known: Int) {
         self.init(

@@ -102,21 +102,35 @@ extension Dialog {
 
     private static func variables(of item: JSONValue) -> [DialogText.Record] {
         var seen: Set<[UInt8]> = []
-        return members("values", of: item).compactMap { name, value -> DialogText.Record? in
-            if let text = value.string {
-                return DialogText.Record(name: name.wireBytes, value: ListedValue.value(of: text.wireBytes))
-            }
-            return value.integer.map {
-                DialogText.Record(name: name.wireBytes, type: 2, value: Array("\(Int32(truncatingIfNeeded: $0))".utf8))
-            }
-        }.filter { seen.insert($0.name).inserted }
+        let records = members("values", of: item).map { variable($0.name.wireBytes, $0.value) }
+        let distinct = records.filter { seen.insert($0.name).inserted }
+        // A server that gets the call stops reading at the first unknown type.
+        return distinct.filter(\.isReadable) + distinct.filter { !$0.isReadable }
+    }
+
+    private static func variable(_ name: [UInt8], _ value: JSONValue) -> DialogText.Record {
+        typealias Record = DialogText.Record
+        if let text = value.string { return Record(name: name, value: ListedValue.value(of: text.wireBytes)) }
+        if case .bool(let isTrue) = value {
+            return Record(name: name, type: Record.booleanType, number: isTrue ? 1 : 0)
+        }
+        guard let number = value.integer else {
+            return Record(name: name, type: Record.unnamedType, value: value.text.wireBytes)
+        }
+        return Record(name: name, type: Record.integerType, number: Int32(truncatingIfNeeded: number))
     }
 
     private static func links(of item: JSONValue, _ suffixes: [String: String]) -> [ProfileLink] {
         var seen: Set<ProfileLink> = []
         return members("profiles", of: item).map {
-            ProfileLink(profile: $0.name, suffix: suffixes[$0.name] ?? "", value: $0.value.string ?? "")
+            ProfileLink(profile: $0.name, suffix: suffixes[$0.name] ?? "", value: profileValue($0.value))
         }.filter { seen.insert($0).inserted }
+    }
+
+    /// Returns the value of a listed profile. One that is not a string keeps its JSON text.
+    private static func profileValue(_ value: JSONValue) -> String {
+        if case .null = value { return "" }
+        return value.string ?? value.text
     }
 
     /// Whether the call was answered. Servers replicate a dialog from then on.

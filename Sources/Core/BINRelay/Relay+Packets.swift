@@ -25,9 +25,13 @@ extension Relay {
             let misled = receivers.filter { !$0.reads.readsContacts }
             guard !misled.isEmpty, let change = changes(in: bytes, header, from: sender.release)?.first else { return }
             for (id, reads) in misled { queue(change, for: id, replacing: reads.misreadsContacts, at: now) }
-        case .dialogCreated, .dialogUpdated:
-            queueDialogs(for: receivers.filter { !$0.reads.readsDialogs }.map(\.id), at: now)
-        case .dialogValue: queueDialogs(for: receivers.filter { !$0.reads.readsDialogValues }.map(\.id), at: now)
+        case .dialogCreated, .dialogUpdated, .dialogValue:
+            let hasBoolean = changedDialogs.contains(where: \.dialog.hasBooleanVariable)
+            let misled = receivers.filter { _, reads in
+                let readsLayout = kind == .dialogValue ? reads.readsDialogValues : reads.readsDialogs
+                return !readsLayout || hasBoolean && !reads.readsBooleans
+            }
+            queueDialogs(for: misled.map(\.id), at: now)
         case .dialogCSeqUpdate: queueDialogs(for: receivers.filter { !$0.reads.readsDialogCSeqs }.map(\.id), at: now)
         case .dialogDeleted:
             queueDialogs(for: receivers.filter { !$0.reads.readsDialogDeletions }.map(\.id), at: now)
@@ -174,18 +178,23 @@ extension Relay {
 
     // MARK: Dialogs
 
+    /// The dialogs that the last packet changed.
+    private var changedDialogs: [(dialog: Dialog, isDeleted: Bool)] {
+        changes.changes.compactMap { change in
+            guard case .dialog(let handle?) = change.subject, let dialog = replica.dialogs.dialog(handle) else {
+                return nil
+            }
+            if case .ignored = change.action { return nil }
+            return (dialog, change.action == .deleted)
+        }
+    }
+
     /// Sends the dialog that the last packet changed to nodes that could not read the packet.
     private mutating func queueDialogs(for ids: [Int32], at now: Instant) {
         guard !ids.isEmpty else { return }
-        for change in changes.changes {
-            guard case .dialog(let handle?) = change.subject, let dialog = replica.dialogs.dialog(handle) else {
-                continue
-            }
-            if case .ignored = change.action { continue }
+        for (dialog, isDeleted) in changedDialogs {
             for id in ids {
-                guard let packet = translation(of: dialog, isDeleted: change.action == .deleted, for: id) else {
-                    continue
-                }
+                guard let packet = translation(of: dialog, isDeleted: isDeleted, for: id) else { continue }
                 append(packet, for: id, at: now)
             }
         }
@@ -206,6 +215,7 @@ extension Relay {
         let isLossy =
             node.lacksDialogs
             || nodes.values.contains { !understanding(from: $0.release, to: node.release).readsDialogs }
+            || lacksBooleans(node)
         guard isActive, isLossy, replica.dialogs.count > 0 else { return }
         guard gap == nil else {
             nodes[node.id]?.lacksDialogs = true
@@ -215,6 +225,12 @@ extension Relay {
         let handles = replica.dialogs.handles
         nodes[node.id]?.repairs += handles.map { .dialog($0) }
         deliver(to: node.id)
+    }
+
+    /// Returns whether a sync from another server may have had Boolean variables that a node cannot read.
+    private func lacksBooleans(_ node: RelayedNode) -> Bool {
+        nodes.values.contains { !understanding(from: $0.release, to: node.release).readsBooleans }
+            && replica.dialogs.handles.contains { replica.dialogs.dialog($0)?.hasBooleanVariable == true }
     }
 
     // MARK: Pipes

@@ -10,6 +10,8 @@ struct Understanding: Hashable, Sendable {
     /// Whether the receiver reads all fields of a dialog. Between 3.3 and 3.4, variables and profiles get lost.
     let readsDialogs: Bool
     let readsDialogValues: Bool
+    /// Whether the receiver reads the Boolean variables of the sender. The other answers are those for dialogs without any.
+    let readsBooleans: Bool
     let readsDialogCSeqs: Bool
     let readsDialogDeletions: Bool
     /// Whether the receiver accepts dialogs in a sync, perhaps without their variables and profiles.
@@ -22,7 +24,9 @@ struct Understanding: Hashable, Sendable {
     }
 
     init(_ pair: Pair) {
-        let entries = Compatibility(from: pair.sender, to: pair.receiver).entries
+        let all = Compatibility(from: pair.sender, to: pair.receiver).entries
+        let entries = all.filter { !$0.losesOnlyBooleans }
+        readsBooleans = entries.count == all.count
         func verdicts(_ capability: String, _ messages: String...) -> Set<Compatibility.Verdict> {
             Set(entries.filter { $0.capability == capability && messages.contains($0.message) }.map(\.verdict))
         }

@@ -8,6 +8,8 @@ public struct UpgradeEffect: Hashable, Sendable {
     public let text: String
     /// What a relay does about it.
     public let treatment: RelayTreatment
+    /// Whether only few scripts cause it, so that it alone is no reason for a relay.
+    var isRare = false
 }
 
 extension UpgradeEffect {
@@ -25,7 +27,10 @@ extension UpgradeEffect {
             if index == gaps.endIndex { gaps.append(Gap(subject: subject)) }
             gaps[index].add(entry)
         }
-        return gaps.map { UpgradeEffect(module: $0.subject.module, text: $0.text, treatment: $0.treatment) }
+        return gaps.map {
+            UpgradeEffect(
+                module: $0.subject.module, text: $0.text, treatment: $0.treatment, isRare: $0.subject == .booleans)
+        }
     }
 
     /// A subject about which servers do not learn from servers of the other release.
@@ -88,6 +93,10 @@ extension UpgradeEffect {
             self.parameter = parameter
         }
 
+        static let booleans = Subject(
+            "dialog", "which Boolean variables the calls have, and those after them",
+            "Only a script that copies a Boolean of $json into $dlg_val makes one.")
+
         /// Returns nil if the message carries nothing that operators would miss, or only what another message does.
         init?(of entry: Compatibility.Entry) {
             guard !entry.isNegligible else { return nil }
@@ -99,6 +108,7 @@ extension UpgradeEffect {
                     "Calls to these phones fail, and phones behind NAT can miss their pings.")
             case ("clusterer-extra", "SHTAG_ACTIVE"), (CapabilityName.dialogs, "sharing-tag-active"):
                 self.init("clusterer", "that a sharing tag moved", "Two servers can then use the same tag.")
+            case _ where entry.losesOnlyBooleans: self = .booleans
             case (CapabilityName.dialogs, "value"):
                 self.init("dialog", "when a script changes a variable of a running call")
             case (CapabilityName.dialogs, _) where entry.verdict == .loses:

@@ -76,7 +76,7 @@ public struct UpgradePlan: Hashable, Sendable {
             method = .together
             self.effects = []
         } else {
-            method = effects.contains { $0.treatment != .none } ? .relay : .oneByOne
+            method = effects.contains { $0.treatment != .none && !$0.isRare } ? .relay : .oneByOne
             self.effects = effects
         }
         lacksSettings = old < ChangedSetting.firstCompared

@@ -158,7 +158,7 @@ extension [Answer] {
             guard let id = server.id, let listing = server.clusters[cluster] else { continue }
             let linked = listing.peers.filter { $0.value.link == .up }.keys
             var node = ClusterTopology.Node(url: topology.nodes[id]?.url, neighbours: Set(linked))
-            node.releases = server.release.flatMap { $0.isKnown ? ReleaseSet($0) : nil }
+            node.releases = server.release.flatMap { $0.treatedAs == nil ? nil : ReleaseSet($0) }
             node.capabilities = listing.capabilities
             node.tags = listing.activeTags
             node.backupTags = Set(listing.tags.keys).subtracting(node.tags)

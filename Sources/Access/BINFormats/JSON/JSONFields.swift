@@ -94,8 +94,14 @@ package struct JSONFields: FieldSource {
         for item in list {
             guard let name = item["name"]?.bytes, let content = item["value"] else { return nil }
             guard let type = (item["type"] ?? 1).integer.flatMap({ UInt8(exactly: $0) }) else { return nil }
+            if type == DialogText.Record.booleanType, case .bool(let isTrue) = content {
+                records.append(DialogText.Record(name: name, type: type, number: isTrue ? 1 : 0))
+                continue
+            }
             let bytes = content.integer.map { Array("\($0)".utf8) } ?? content.bytes ?? composer.embedded(content)
-            guard let bytes, type == 1 || type == 2 else { return nil }
+            guard let bytes, (DialogText.Record.stringType...DialogText.Record.booleanType).contains(type) else {
+                return nil
+            }
             records.append(DialogText.Record(name: name, type: type, value: bytes))
         }
         return DialogText.write(records, form)

@@ -201,8 +201,8 @@ package struct FieldJSON {
                 output.append(UInt64(record.type))
             }
             output.append(",\"value\":" as StaticString)
-            if record.type == 2, let number = Int64(String(decoding: record.value, as: UTF8.self)) {
-                output.append(number)
+            if let number = record.number {
+                output.append(Int64(number))
             } else if !embedded(record.name.span.bytes, record.value.span.bytes) {
                 bytes(record.value)
             }

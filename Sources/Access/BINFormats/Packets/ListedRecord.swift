@@ -1,5 +1,6 @@
 import BINCapture
 package import BINMessages
+import BINReplica
 import BINWire
 
 /// A contact or dialog for output, with the same fields as in `inspect --json`.
@@ -125,6 +126,21 @@ package struct ListedRecord: Sendable {
             }
         }
         table.endRow()
+    }
+
+    /// Whether the key/values, the variables or the profiles have a part that cannot be read. It is printed as it came.
+    package var hasUnreadableText: Bool {
+        let source = bytes.span.bytes
+        for field in fields where field.kind == .text && !field.text.isEmpty {
+            guard let text = try? field.text.bytes(in: source) else { return true }
+            switch field.meaning {
+            case .keyValues where !KeyValues.isReadable(text): return true
+            case .typedVariables where DialogText.records(inAnyForm: text.array) == nil: return true
+            case .typedProfiles where ProfileLink.links(in: text.array) == nil: return true
+            default: continue
+            }
+        }
+        return false
     }
 
     /// Returns the value of a numeric field; nil if the record does not have the field.

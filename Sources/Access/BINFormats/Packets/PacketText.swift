@@ -179,8 +179,8 @@ package final class PacketText {
     private func variables(
         _ node: FieldNode, _ form: DialogText.Form, _ bytes: RawSpan, _ description: PacketDescription, _ depth: Int
     ) {
-        guard let value = try? node.text.bytes(in: bytes), let records = DialogText.records(value, form) else { return }
-        for record in records {
+        guard let value = try? node.text.bytes(in: bytes) else { return }
+        for record in DialogText.records(keepingUnreadable: value, form) {
             embedded(record.name.span.bytes, record.value.span.bytes, description, depth)
         }
     }

@@ -92,10 +92,17 @@
         }
 
         /// Returns the number of current calls per profile and value. Profiles without values have an empty value.
+        /// - Throws: also if the profiles of a call cannot be read, because the counts would be too low.
         public mutating func callCounts() throws(StoreFailure) -> [ProfileLink: Int] {
             var counts: [ProfileLink: Int] = [:]
+            var unreadable: String?
             try forEach(.dialogs) { json in
                 guard let object = RedisReader.parse(json), object["state"]?.integer ?? 0 < 5 else { return true }
+                // Profiles that cannot be read are stored as a text.
+                guard object["profiles"]?.bytes?.isEmpty != false else {
+                    unreadable = object.text(of: "callid")
+                    return false
+                }
                 let links = (object["profiles"]?.array ?? []).compactMap { record -> ProfileLink? in
                     guard let text = record["name"]?.string, let value = record["value"]?.string else { return nil }
                     return ProfileLink(name: Array(text.utf8), value: Array(value.utf8))
@@ -103,6 +110,7 @@
                 for link in Set(links) { counts[link, default: 0] += 1 }
                 return true
             }
+            if let unreadable { throw StoreFailure(unreadableProfilesOf: unreadable) }
             return counts
         }
 

@@ -5,7 +5,15 @@
 
     extension RedisReader: StoreReader {
         mutating func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {
-            try forEach(kind) { json in ListedRecord(json: json).map(body) ?? true }
+            var unreadable = 0
+            try forEach(kind) { json in
+                if let record = ListedRecord(json: json) { return body(record) }
+                unreadable += 1
+                return true
+            }
+            guard unreadable == 0 else {
+                throw StoreFailure("Redis has \(unreadable.counted("record")) in a newer or foreign form")
+            }
         }
 
         mutating func currency() throws(StoreFailure) -> StoreCurrency { try cluster.currency() }

@@ -26,12 +26,20 @@
         }
 
         /// Returns the number of current calls per profile and value. Profiles without values have an empty value.
+        /// - Throws: also if the profiles of a call cannot be read, because the counts would be too low.
         public func callCounts() throws(StoreFailure) -> [ProfileLink: Int] {
             var counts: [ProfileLink: Int] = [:]
-            try forEach("dialog", "SELECT profiles FROM dialog WHERE state < 5 AND profiles IS NOT NULL") { row in
-                for link in ProfileLink.links(in: row.text("profiles")) { counts[link, default: 0] += 1 }
+            var unreadable: String?
+            try forEach("dialog", "SELECT callid, profiles FROM dialog WHERE state < 5 AND profiles IS NOT NULL") {
+                row in
+                guard let links = ProfileLink.links(in: row.bytes("profiles")) else {
+                    unreadable = row.text("callid")
+                    return false
+                }
+                for link in links { counts[link, default: 0] += 1 }
                 return true
             }
+            if let unreadable { throw StoreFailure(unreadableProfilesOf: unreadable) }
             return counts
         }
 
@@ -41,14 +49,6 @@
                 guard try database.hasTable(table) else { return }
                 try database.forEachRow(of: sql, body: body)
             }
-        }
-    }
-
-    extension ProfileLink {
-        /// Parses the column `profiles`: `name#1#value|` since OpenSIPS 3.4, `name#value|` before.
-        static func links(in text: String) -> Set<ProfileLink> {
-            let records = DialogText.records(inAnyForm: Array(text.utf8)) ?? []
-            return Set(records.map { ProfileLink(name: $0.name, value: $0.value) })
         }
     }
 #endif

@@ -45,6 +45,9 @@ extension ClusterObserver {
             return
         }
         let key = subject ^ uri.digest &* 31
+        if let map = stored?.keyValues, !map.isEmpty, !KeyValues.isReadable(packet.bytes.extracting(map.range)) {
+            unusual.note(.unreadableContact, key, named: name, at: context.time)
+        }
         if owners.samples(key) { noteSample(key, stored, of: name, packet, context) }
         broadcasts.note(
             BroadcastTracker.Change(
@@ -113,7 +116,7 @@ extension ClusterObserver {
             if created != nil {
                 update(context.node) { $0.clock.note(UInt64(UInt32(bitPattern: dialog.startTime)), at: context.time) }
             }
-            if let call = CallCounts.Call(dialog, packet.bytes, cluster: context.cluster) {
+            if let call = call(dialog, packet.bytes, context) {
                 if created != nil {
                     calls.noteCreation(of: call, on: context.node, at: context.time)
                 } else if call.tag != nil {
@@ -141,6 +144,34 @@ extension ClusterObserver {
                 subject: id.digest, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
                 cluster: context.cluster, sender: routing.source),
             to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
+    }
+
+    mutating func readDialogValue(_ packet: OpenedPacket, _ context: Context) {
+        guard let value = decode(DialogValue.self, packet, context),
+            value.valueType == DialogText.Record.booleanType, let callID = try? value.callID.bytes(in: packet.bytes)
+        else { return }
+        unusual.note(.booleanVariable, callID.digest, named: callID, at: context.time)
+    }
+
+    /// Returns the tag and the profiles of a call, and notes unusual variables. Returns nil unless all can be read.
+    private mutating func call(_ dialog: DialogState, _ bytes: RawSpan, _ context: Context) -> CallCounts.Call? {
+        guard let callID = try? dialog.callID.bytes(in: bytes) else { return nil }
+        func records(_ text: Text) -> [DialogText.Record]? {
+            text.isEmpty ? [] : DialogText.records(inAnyForm: bytes.extracting(text.range).array)
+        }
+        guard let variables = records(dialog.variables), let profiles = records(dialog.profiles) else {
+            unusual.note(.unreadableCall, callID.digest, named: callID, at: context.time)
+            return nil
+        }
+        if variables.contains(where: \.isBoolean) {
+            unusual.note(.booleanVariable, callID.digest, named: callID, at: context.time)
+        }
+        func name(_ bytes: [UInt8]) -> String { String(decoding: bytes.prefix(256), as: UTF8.self) }
+        let tag = variables.first { $0.name.elementsEqual("dlgX_shtag".utf8) }
+        let shared = profiles.map { DialogProfile.split($0.name) }.filter { $0.suffix == "/b" }
+        return CallCounts.Call(
+            id: callID.digest, tag: tag.map { "\(name($0.value))/\(context.cluster)" },
+            profiles: shared.map { name($0.name) }, start: dialog.startTime)
     }
 
     mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {
@@ -187,7 +218,7 @@ extension ClusterObserver {
         {
             var chunk = DialogSyncChunk()
             guard (try? chunk.decode(packet.bytes, range: range, in: layout)) != nil,
-                let call = CallCounts.Call(chunk.content, packet.bytes, cluster: context.cluster)
+                let call = call(chunk.content, packet.bytes, context)
             else { continue }
             calls.noteSync(of: call, pair, at: context.time)
         }
@@ -216,27 +247,6 @@ extension ClusterObserver {
         gateways.note(
             report.state, of: GatewayStates.Gateway(capability: capability, name: report.name), by: context.node,
             at: context.time)
-    }
-}
-
-extension CallCounts.Call {
-    /// Returns nil for a call whose variables cannot be read.
-    fileprivate init?(_ dialog: DialogState, _ bytes: RawSpan, cluster: Int32) {
-        func records(_ text: Text) -> [DialogText.Record]? {
-            guard let text = try? text.bytes(in: bytes) else { return nil }
-            return text.isEmpty ? [] : DialogText.records(inAnyForm: text.array)
-        }
-        guard let callID = try? dialog.callID.bytes(in: bytes), let variables = records(dialog.variables) else {
-            return nil
-        }
-        let tag = variables.first { $0.name.elementsEqual("dlgX_shtag".utf8) }
-        let profiles = (records(dialog.profiles) ?? []).map { DialogProfile.split($0.name) }
-        self.init(
-            id: callID.digest, tag: tag.map { "\(String(decoding: $0.value.prefix(256), as: UTF8.self))/\(cluster)" },
-            profiles: profiles.filter { $0.suffix == "/b" }.map {
-                String(decoding: $0.name.prefix(256), as: UTF8.self)
-            },
-            start: dialog.startTime)
     }
 }
 

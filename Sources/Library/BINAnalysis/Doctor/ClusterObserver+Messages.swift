@@ -28,6 +28,7 @@ extension ClusterObserver {
         case .aorInsert, .aorDelete, .contactInsert, .contactUpdate, .contactDelete:
             readContact(packet, kind, context)
         case .dialogCreated, .dialogUpdated, .dialogDeleted: readDialog(packet, kind, context)
+        case .dialogValue: readDialogValue(packet, context)
         case .pipeCounters: readPipes(packet, context)
         case .profileCounters: readProfiles(packet, context)
         case .other: readGateway(packet, context)

@@ -37,6 +37,7 @@ extension ClusterObserver {
         cluster.prematureRemovals = registrations?.removals ?? []
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
+        cluster.unusualRecords = unusual.records { _ in true }
         (cluster.isCaptured, cluster.isHealed) = (true, hasRepairs)
         cluster.coverage = coverage(directory)
         (cluster.sharedIDs, cluster.translations, cluster.owners) = (claims.shared, claims.translations, owners)

@@ -95,6 +95,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var gateways = GatewayStates()
     var settings = NodeSettings()
     var owners = ContactOwners()
+    var unusual = UnusualPackets()
     var unconfirmedTags: [Route: [UnconfirmedTag]] = [:]
     /// The time of the latest bytes that the capture lacks, by their source, and the number of all such places.
     var lastHoles: [IPAddress: CaptureTime] = [:]

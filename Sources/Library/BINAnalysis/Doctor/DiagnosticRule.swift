@@ -91,6 +91,7 @@ public struct DiagnosticRule: Sendable {
             .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .muteNode, .missingLink, .failedConnection,
             .unansweredPing, .capabilityDisabled, .noSeed, .incompatibleReleases, .syncOverrun, .capabilityMissing,
             .differentAoRFormat, .differentSettings, .wrongSetting, .unusableSocket, .foreignDialogSocket,
+            .lostVariables, .unreadableRecords,
             .syncDropsCalls, .prematureAoRRemoval, .foreignChanges, .lostUpdates, .wrongKey, .silentAgent,
             .missingLoopbackNode, .failedCommand, .failedCheck, .tagActiveNowhere, .tagActiveTwice, .missingAddress,
             .contestedAddress, .duplicateAddress, .unreachableAddress, .unprobedServer, .callsCountedTwice,

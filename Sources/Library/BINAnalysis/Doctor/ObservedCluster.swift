@@ -1,5 +1,6 @@
 public import BINCapture
 public import BINMessages
+import BINReplica
 public import BINWire
 package import ServerFacts
 
@@ -203,6 +204,7 @@ public struct ObservedCluster: Sendable {
     /// Changes of contacts and dialogs that a node was never sent, although other nodes were.
     public var missedChanges: [MissedChange] = []
     public var misreadings: [Misreading] = []
+    var unusualRecords = UnusualRecords()
     /// The observations that only a member of the live cluster can make. Empty for a capture.
     public var live = LiveObservations()
     /// Whether the observations come from a capture.

@@ -30,7 +30,12 @@ extension ClusterDoctor {
         evidence.state.act { $0.observer.note(addresses: addresses, of: node) }
     }
 
-    package func note(_ sockets: RecordSockets) { evidence.state.act { $0.observer.note(sockets) } }
+    package func note(_ survey: ReplicaSurvey.Result) {
+        evidence.state.act {
+            $0.observer.note(survey.sockets)
+            $0.observer.note(survey.unusual)
+        }
+    }
 
     package func note(drains: [Int32: [ClosedRange<CaptureTime>]]) {
         evidence.state.act { $0.observer.note(drains: drains) }

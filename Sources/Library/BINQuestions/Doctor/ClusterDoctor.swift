@@ -164,6 +164,7 @@ public final class ClusterDoctor: Sendable {
         let synced = data.only((wanted[.dialog] ?? []).filter { !$0.isListed }.compactMap(\.id))
         evidence.state.act {
             $0.observer.note(differences, dialogsOf: synced)
+            $0.observer.note(unusualRecordsOf: data)
             $0.observer.note(contactsOf: data.only((compared[.contact] ?? []).sorted()))
         }
         for kind in LiveCopies.kinds { note(compared: compared[kind] ?? [], kind) }

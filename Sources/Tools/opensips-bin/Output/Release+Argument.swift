@@ -13,7 +13,7 @@ extension Release {
         guard release.isPossible else {
             throw ValidationError("it does not exist: the last release of \(series) is \(newest)")
         }
-        if !release.isKnown { Terminal.complain("release \(release) is unknown here, and is treated like \(newest)") }
+        if !release.isKnown { Terminal.complain("release \(release) is treated like \(newest), the latest known one") }
         self = release
     }
 }

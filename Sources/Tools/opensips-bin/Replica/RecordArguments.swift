@@ -61,11 +61,22 @@ struct RecordArguments: ParsableArguments {
             let columns = table.columns + (merges ? [("seen on", "on")] : [])
             var printer = ResultPrinter(columns.map(\.title), details: table.details, json: json)
             var (filter, total, fields) = (filter, 0, columns.map(\.field))
-            try await forEach { record in
-                total += 1
-                return !filter.admits(record) || printer.print(record, fields: fields)
+            var unusual = UnusualRecords()
+            let trait: UnusualRecords.Trait = kind == .contact ? .unreadableContact : .unreadableCall
+            do {
+                defer { printer.finish() }
+                try await forEach { record in
+                    total += 1
+                    guard filter.admits(record) else { return true }
+                    if record.hasUnreadableText {
+                        unusual.add(trait, named: record.cell(kind == .contact ? "aor" : "callid"))
+                    }
+                    return printer.print(record, fields: fields)
+                }
             }
-            printer.finish()
+            if let tally = unusual[trait] {
+                Terminal.complain("\(trait.describe(tally)); --json shows the text as it came")
+            }
             Terminal.complain(printer.summary("\(kind)", of: total) + (printer.count == 0 ? filter.hint : ""))
         }
         if let store = try store.map(StoreLocation.init(argument:)) {

@@ -32,7 +32,7 @@ struct KnownBug: Hashable, Sendable {
     static let date = String(lines.first?.dropFirst("date ".count) ?? "")
     static let all = lines.dropFirst().compactMap(KnownBug.init)
 
-    private init?(_ line: Substring) {
+    init?(_ line: Substring) {
         let fields = line.split(separator: " | ").map { $0.split(separator: " ").map(String.init) }
         guard fields.count == 5, let effect = Effect(rawValue: fields[0].joined()) else { return nil }
         (self.effect, conditions, references, sentence) = (
@@ -46,9 +46,11 @@ struct KnownBug: Hashable, Sendable {
     }
 
     /// Returns the first release after a faulty one that does not have the bug; nil if none is known.
+    ///
+    /// The table can name releases that are later than `Release.known`.
     func fix(for release: Release) -> Release? {
-        Release.known.first { later in later > release && later <= .newest && !branches.contains { $0.contains(later) }
-        }
+        let later = (Release.known + branches.compactMap(\.fixed)).filter { $0 > release && !$0.isInDevelopment }
+        return later.filter { candidate in !branches.contains { $0.contains(candidate) } }.min()
     }
 
     /// Returns the bug with its source and its fix, as sentences.

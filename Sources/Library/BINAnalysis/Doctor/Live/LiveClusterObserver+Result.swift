@@ -19,6 +19,11 @@ extension LiveClusterObserver {
         (cluster.pipeLoads, cluster.gateways, cluster.calls) = (packets.pipeLoads, packets.gateways, packets.calls)
         (cluster.settings, cluster.owners) = (packets.settings, packets.owners)
         cluster.prematureRemovals = packets.registrations?.removals ?? []
+        // An agent reads all records of its server. Otherwise, a record counts for a while after its latest packet.
+        cluster.unusualRecords = live.unusualRecords
+        if lastingDifferences == nil {
+            cluster.unusualRecords.merge(packets.unusual.records { now.seconds(since: $0) < Self.outageMemory })
+        }
         cluster.misreadings = misreadings(among: cluster.nodes)
         (cluster.live, cluster.isHealed, cluster.id) = (live, isHealed, clusterID)
         cluster.live.differences += lastingDifferences ?? []
@@ -116,7 +121,7 @@ extension LiveClusterObserver {
         }
         node.dialogSockets.merge(dialogSockets[id] ?? [:]) { own, _ in own }
         node.releases = packets.capture.releases(of: CapturedNode(id: id))
-        if let release = live.servers[id]?.release, release.isKnown { node.releases = ReleaseSet(release) }
+        if let release = live.servers[id]?.release, release.treatedAs != nil { node.releases = ReleaseSet(release) }
         return node
     }
 }

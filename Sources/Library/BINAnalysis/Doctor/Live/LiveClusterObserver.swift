@@ -218,6 +218,17 @@ public struct LiveClusterObserver: Sendable {
 
     package mutating func note(_ sockets: RecordSockets) { live.recordSockets = sockets }
 
+    package mutating func note(_ records: UnusualRecords) { live.unusualRecords = records }
+
+    /// Replaces the unusual records by those in the copies of the nodes.
+    package mutating func note(unusualRecordsOf data: ClusterData) {
+        live.unusualRecords = UnusualRecords()
+        for node in data.nodes {
+            live.unusualRecords.merge(
+                ReplicaSurvey.of(node.contacts, node.dialogs, at: data.time.secondsSinceEpoch).unusual)
+        }
+    }
+
     /// Replaces the periods in which each node was drained.
     package mutating func note(drains: [Int32: [ClosedRange<CaptureTime>]]) { live.drains = drains }
 

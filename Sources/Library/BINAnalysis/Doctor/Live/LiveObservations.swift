@@ -92,6 +92,8 @@ public struct LiveObservations: Sendable {
     var hosts = HostAddresses()
     /// The sockets of the records of the local server. Only an agent knows them.
     var recordSockets = RecordSockets()
+    /// Those of the local server, or else those of the latest comparison.
+    var unusualRecords = UnusualRecords()
     /// The result of the latest comparison, by node id.
     var socketlessPhones: [Int32: SocketlessPhones] = [:]
     var connectedPhones: [Int32: ConnectedPhones] = [:]

@@ -7,9 +7,8 @@ extension DiagnosticRule {
         "incompatible-releases", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
         traits: [.blocksSyncs], consequences: [.syncOverrun, .notSynced, .capabilityMissing, .differentData],
         explanation: """
-            Nodes run releases that do not understand each other. The layout of a message can change between releases, and \
-            a receiver drops or misreads packets with another layout. For example, 3.1 to 3.5 refuse the contacts of 3.6 and \
-            later.
+            A receiver drops or misreads packets whose layout has changed between releases. For example, 3.1 to 3.5 refuse the \
+            contacts of 3.6 and later.
 
             The receiver lacks these data. `opensips-bin compat` lists what each pair of releases understands.
 

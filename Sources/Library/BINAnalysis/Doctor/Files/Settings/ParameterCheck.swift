@@ -15,7 +15,7 @@ struct ParameterCheck: SettingsCheck {
             let (text, remedy) = Self.explain(use, in: release, isCertain: file.release != nil)
             var fault = SettingsFault.refusal(text, remedy)
             // A release that is newer than the table may have added the parameter.
-            if !release.isKnown || release > .newest {
+            if !release.isKnown || release.isInDevelopment {
                 fault.severity = .notice
                 fault.effect = "None if \(release) has added it. " + fault.effect
             }
