@@ -418,7 +418,7 @@ local function dialog_records(s, typed)
     if not stop then return nil end
     record.name, at = sub(s, at, stop - 2), stop
     if typed then
-      if not find(s, "^[12]#", at) then return nil end
+      if not find(s, "^[0-9?]#", at) then return nil end
       record.type, at = sub(s, at, at), at + 2
     end
     stop = skip_part(s, at, "|")
@@ -2452,7 +2452,9 @@ local function add_records(item, range, node)
   local records = BIN.dialog_records(node.value, meaning == "typedVariables" or meaning == "typedProfiles")
   for index = 1, math.min(records and #records or 0, 500) do
     local record = records[index]
-    item:add(range, printable(unescaped(record.name)) .. " = " .. printable(unescaped(record.value)))
+    local value = printable(unescaped(record.value))
+    if record.type == "3" then value = value == "0" and "false" or "true" end
+    item:add(range, printable(unescaped(record.name)) .. " = " .. value)
   end
 end
 

@@ -109,6 +109,19 @@ def test_a_capture_gives_typed_changes():
     assert (changes[1].record.call_id, changes[1].record.variables["var1"]) == ("call-1", "value one")
 
 
+def test_a_boolean_variable_is_a_bool():
+    changes = opensips_bin.read_changes(CAPTURES / "4.0.4/dialog-booleans.pcap", "dialog", call_ids=["prepaid"])
+    variables = [change.record for change in changes if change.record][-1].variables
+    assert variables["prepaid"] is True and variables["barred"] is False and variables["credit"] == -25
+
+
+def test_variables_that_cannot_be_read_are_not_empty(tmp_path):
+    recorded = (CAPTURES / "4.0.4/dialog-booleans.pcap").read_bytes()
+    (tmp_path / "later.pcap").write_bytes(recorded.replace(b"prepaid#3#", b"prepaid#4#"))
+    changes = opensips_bin.read_changes(tmp_path / "later.pcap", "dialog", call_ids=["prepaid"])
+    assert "prepaid#4#1|" in next(change.record for change in changes if change.record).variables[""]
+
+
 def test_the_changes_of_a_capture_have_its_times():
     path = CAPTURES / "4.0.1/dialog.pcap"
     created = next(packet for packet in opensips_bin.read(path) if packet.fields.get("callid") == "call-1")

@@ -45,8 +45,7 @@
             try state.fields(&filler, in: try #require(DialogLayout.allCases.last))
             state.state = Dialog.Stage.acknowledged.rawValue
             let callID = Array(filler.arena.bytes[state.callID.range])
-            return try #require(
-                Dialog(state, texts: filler.arena.bytes, id: DialogIDs.id(9, callID: callID, buckets: 4096)))
+            return Dialog(state, texts: filler.arena.bytes, id: DialogIDs.id(9, callID: callID, buckets: 4096))
         }
 
         private func printed(_ record: ClusterRecord) throws -> [String: JSONValue] {
@@ -175,7 +174,7 @@
             var (state, lister) = (DialogState(), FieldLister(source: []))
             try state.fields(&lister, in: try #require(DialogLayout.allCases.last))
             let full = try printed(.dialog(dialog()))
-            let empty = try printed(.dialog(try #require(Dialog(DialogState(), texts: [], id: 0))))
+            let empty = try printed(.dialog(Dialog(DialogState(), texts: [], id: 0)))
             #expect(lister.nodes.map(\.name.description).filter { full[$0] == nil || full[$0] == empty[$0] } == [])
         }
 

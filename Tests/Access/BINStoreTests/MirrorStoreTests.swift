@@ -24,14 +24,13 @@
             return contact
         }
 
-        private static func call(flags: Int32 = 0) throws -> Dialog {
+        private static func call(flags: Int32 = 0, variables: String = "", profiles: String = "") throws -> Dialog {
             var (state, texts) = (DialogState(), TextArena())
             (state.callID, state.fromURI) = (texts.add("call"), texts.add([0x73, 0xE9]))
             (state.state, state.startTime, state.timeout, state.userFlags) = (4, 1_600_000_000, 2_000_000_000, flags)
-            state.variables = texts.add(DialogText.write([.init(name: [0x61], value: binary)], .typed))
-            state.profiles = texts.add("tenant/b#1#acme|")
-            return try #require(
-                Dialog(state, texts: texts.bytes, id: DialogIDs.id(9, callID: Array("call".utf8), buckets: 4096)))
+            state.variables = texts.add(DialogText.write([.init(name: [0x61], value: binary)], .typed) + variables.utf8)
+            state.profiles = texts.add("tenant/b#1#acme|" + profiles)
+            return Dialog(state, texts: texts.bytes, id: DialogIDs.id(9, callID: Array("call".utf8), buckets: 4096))
         }
 
         /// Calls `body` with a function that opens the same store each time.
@@ -81,6 +80,35 @@
                 #expect(try await recoverable(store) == [.contact(phone)])
                 try await store.discardSwept(.contacts, at: 2_000_000_000, oldestCall: 0)
                 #expect(try await recoverable(store).isEmpty)
+            }
+        }
+
+        @Test(arguments: [false, true])
+        func `Booleans, unknown types and unreadable key-values are stored unchanged`(isRedis: Bool) async throws {
+            for variables in ["b#3#1|", "b#3#1|c#4#new|d#1#x|"] {
+                try await withStore(isRedis) { open in
+                    var phone = Self.phone()
+                    phone.keyValues = KeyValues(received: Array(#"{"a":[1],"_st":"vip"}"#.utf8).span.bytes)
+                    let call = try Self.call(variables: variables)
+                    let store = try await started(open())
+                    try await store.write([.contact(serial: 1, phone), .dialog(serial: 2, call)])
+                    #expect(try await recoverable(store) == [.contact(phone), .dialog(call)])
+                }
+            }
+        }
+
+        @Test(arguments: [false, true])
+        func `a call with damaged texts is stored and counted, but not restored`(isRedis: Bool) async throws {
+            try await withStore(isRedis) { open in
+                let store = try await started(open())
+                let call = try Self.call(variables: "b#1#cut", profiles: "p#4#x|")
+                try await store.write([.dialog(serial: 1, call)])
+                #expect(try await store.count(of: .dialogs, at: 0) == 1)
+                let found = try await store.recoverable(.dialogs, at: Self.now)
+                #expect(found.records.isEmpty && found.damaged == 1)
+                let stored = ListedRecord(call, node: nil).storedText
+                #expect(Dialog(stored: stored, using: PacketComposer()) == call)
+                #expect(ListedRecord(json: stored)?.hasUnreadableText == true)
             }
         }
 

@@ -20,7 +20,7 @@
         private static func call(bucket: UInt64 = 462, number: UInt64 = 9) throws -> Dialog {
             var (state, texts) = (DialogState(), TextArena())
             (state.callID, state.state) = (texts.add("a84b4c76e66710@pc33"), 4)
-            return try #require(Dialog(state, texts: texts.bytes, id: bucket << 32 | number))
+            return Dialog(state, texts: texts.bytes, id: bucket << 32 | number)
         }
 
         private func open(_ path: String, size: Int32?) throws -> SQLiteStore {

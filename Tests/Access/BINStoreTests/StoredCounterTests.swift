@@ -66,16 +66,17 @@
             #expect(try Self.totals(store).isEmpty)
         }
 
-        @Test(arguments: [
-            ("caller/b#1#alice|total/b#1#|", ["caller/b=alice", "total/b="]),
-            ("caller/b#alice|total#|", ["caller/b=alice", "total="]),
-            (##"caller/s#1#a\|b\#c|caller/s#1#d|"##, ["caller/s=a|b#c", "caller/s=d"]),
-            ("caller/b#1#alice|caller/b#1#alice|", ["caller/b=alice"]),
-            ("", []), ("no text of profiles", []), ("x#1", []),
-        ])
-        func `the profiles of a dialog are read in both forms`(text: String, expected: [String]) {
-            let links = ProfileLink.links(in: text).map { "\($0.profile)\($0.suffix)=\($0.value)" }
-            #expect(links.sorted() == expected)
+        @Test(
+            arguments: [
+                ("caller/b#1#alice|total/b#1#|", ["caller/b=alice", "total/b="]),
+                ("caller/b#alice|total#|", ["caller/b=alice", "total="]),
+                (##"caller/s#1#a\|b\#c|caller/s#1#d|"##, ["caller/s=a|b#c", "caller/s=d"]),
+                ("caller/b#1#alice|caller/b#1#alice|", ["caller/b=alice"]),
+                ("", []), ("no text of profiles", nil), ("x#1", nil), ("x#2#5|", nil),
+            ] as [(String, [String]?)])
+        func `the profiles of a dialog are read in both forms`(text: String, expected: [String]?) {
+            let links = ProfileLink.links(in: Array(text.utf8))?.map { "\($0.profile)\($0.suffix)=\($0.value)" }
+            #expect(links?.sorted() == expected)
         }
 
         @Test func `calls are counted by profile and value`() throws {

@@ -29,6 +29,12 @@ import Testing
         #expect(try self.dialog(#""callid":"c""#).unlistedFields.isSuperset(of: ["vars", "profiles"]))
     }
 
+    @Test func `a Boolean is read, and a value of an unknown kind is kept as the last one`() throws {
+        let dialog = try dialog(#""context":{"values":[{"x":[1]},{"yes":true},{"no":false}]}"#)
+        #expect(DialogText.write(dialog.variables, .typed) == Array("yes#3#1|no#3#0|x#?#[1]|".utf8))
+        #expect(!dialog.isReadable && ListedRecord(dialog, node: nil).hasUnreadableText)
+    }
+
     @Test(arguments: [("6", 6), (#""""#, 0), (#""B A""#, 3), (#""B C""#, nil)] as [(String, Int32?)])
     func `script flags are known as a number, or by the order of their names`(text: String, bits: Int32?) throws {
         let dialog = try dialog(#""user_flags":\#(text)"#, names: DialogNames(flags: ["A", "B"]))

@@ -31,6 +31,36 @@ import Testing
         #expect(records(text, form) == nil)
     }
 
+    @Test(arguments: [
+        ("4.0.4", "a#1#x|b#3#1|"), ("4.0.9", "a#1#x|b#3#1|"), ("4.1", "a#1#x|b#3#1|"), ("4.0.3", "a#1#x|b#2#1|"),
+        ("3.6.40", "a#1#x|b#2#1|"), ("3.4.0", "a#1#x|b#2#1|"), ("3.3.10", "a#x|b#1|"),
+    ])
+    func `a Boolean is written as its receiver reads it`(name: String, expected: String) throws {
+        let records = try #require(DialogText.records(inAnyForm: Array("a#1#x|b#3#1|".utf8)))
+        #expect(DialogText.write(records, for: try #require(Release(name))) == Array(expected.utf8))
+    }
+
+    @Test(arguments: ["a#1#x|b#4#y\\|z|c#2#5|", "a#1#x|b#2#05|", "a#1#x|b#3#yes|", "a#1#x|b#1#cut", "|", "a#x|b"])
+    func `a text that cannot be read is refused, or kept with all its bytes`(text: String) {
+        let bytes = Array(text.utf8)
+        #expect(DialogText.records(inAnyForm: bytes) == nil)
+        let kept = DialogText.records(keepingUnreadable: bytes.span.bytes, .typed)
+        #expect(DialogText.write(kept, for: Release(4, 0, 1)) == bytes)
+    }
+
+    @Test func `a deleted variable is not an unreadable one`() {
+        #expect(DialogText.records(inAnyForm: Array("a#0#-7|b#1#x|".utf8)) == [.init(name: [98], value: [120])])
+    }
+
+    @Test(arguments: [
+        ("4.0.4", "4.0.1", true), ("4.0.9", "3.6", true), ("4.0.1", "4.0.4", false), ("4.0.9", "4.0.4", false),
+    ])
+    func `the comparison of releases names the loss of Booleans`(sender: String, receiver: String, loses: Bool) throws {
+        let entries = Compatibility(from: try #require(Release(sender)), to: try #require(Release(receiver))).entries
+        let losses = entries.filter { $0.verdict == .loses && $0.detail.contains("Boolean") }
+        #expect(Set(losses.map(\.message)) == (loses ? ["created", "updated", "value", "sync-chunk"] : []))
+    }
+
     @Test func `arbitrary names and values are read back as written`() {
         var random = SeededRandom.printed()
         for _ in 0..<2000 {

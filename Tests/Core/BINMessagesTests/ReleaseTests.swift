@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct ReleaseTests {
     @Test(arguments: [
-        ("3.4.18", "3.4.18"), ("2.1", "2.1.5"), ("4.0", "4.0.1"), ("master", "4.1"), ("4.1", "4.1"),
+        ("3.4.18", "3.4.18"), ("2.1", "2.1.5"), ("4.0", "4.0.4"), ("master", "4.1"), ("4.1", "4.1"),
         ("3.4.99", "3.4.99"),
     ])
     func `a release is parsed, and a series means its newest release`(text: String, expected: String) {
@@ -45,6 +45,17 @@ import Testing
 
     @Test func `an unknown point release counts as the newest known one of its series`() {
         #expect(ReleaseSet(Release(3, 4, 99)) == ReleaseSet(Release(3, 4, 18)))
+    }
+
+    @Test(arguments: [("4.0.9", "4.0"), ("3.6.40", "3.6"), ("3.6.255", "3.6"), ("3.4.19", "3.4")])
+    func `a later patch release keeps its name, and has the rules of its series`(name: String, series: String) throws {
+        let release = try #require(Release(name))
+        #expect(release.isPossible && !release.isKnown && !release.isInDevelopment)
+        #expect(release.treatedAs == Release(series))
+        #expect(ReleaseSet(release).description == name)
+        #expect(ReleaseSet(release).intersection(.all).description == name)
+        #expect(ReleaseSet(release).union(.all).description == "2.1–4.1")
+        #expect(ReleaseSet(release).intersection(ReleaseSet()).description == "none")
     }
 
     @Test func `the layouts of a capability cover each release exactly once`() {

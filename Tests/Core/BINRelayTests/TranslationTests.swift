@@ -71,6 +71,24 @@ import Testing
         }
     }
 
+    @Test(arguments: [(3, "a#2#1|b#4#x|"), (1, "a#1#1|b#4#x|")] as [(UInt8, String)])
+    func `an older server gets a Boolean as an integer, and an unknown type unchanged`(type: UInt8, expected: String)
+        throws
+    {
+        var cluster = RelayedCluster([1: Release(4, 0, 4), 2: Release(4, 0, 1)])
+        cluster.start()
+        var (state, texts) = (DialogState(), TextArena())
+        (state.callID, state.state) = (texts.add("call"), 4)
+        (state.caller.socket, state.callee.socket) = (texts.add("udp:phones"), texts.add("udp:phones"))
+        let variables = [
+            DialogText.Record(name: [97], type: type, value: [49]), .init(name: [98], type: 4, value: [120]),
+        ]
+        try cluster.broadcast(from: 1) { try $0.update(state, texts: texts.bytes, variables: variables, profiles: []) }
+        let dialogs = try #require(cluster.servers[2]?.dialogs)
+        let stored = dialogs.handles.compactMap(dialogs.dialog).map { DialogText.write($0.variables, .typed) }
+        #expect(stored == [Array(expected.utf8)])
+    }
+
     @Test func `a flag without a known bit is not guessed`() throws {
         var random = SeededRandom.printed()
         var cluster = RelayedCluster([1: Release(4, 0, 1), 2: Release(3, 4, 18)], flags: ["NAT"])

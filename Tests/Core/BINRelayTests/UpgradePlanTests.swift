@@ -13,6 +13,12 @@ import Testing
 
     private func settings(_ plan: UpgradePlan) -> [String] { plan.settings.map(\.name) }
 
+    @Test func `the loss of Booleans is named, but needs no relay`() {
+        let plan = UpgradePlan(from: Release(4, 0, 1), to: Release(4, 0, 4))
+        #expect(plan.method == .oneByOne)
+        #expect(plan.effects.map { $0.text.contains("Boolean variables") } == [true])
+    }
+
     @Test func `servers that ignore the contacts of newer ones need a relay`() throws {
         let plan = UpgradePlan(from: Release(3, 4, 18), to: Release(3, 6, 8))
         #expect(plan.method == .relay)

@@ -21,7 +21,8 @@ import Testing
             #expect(bug.references.last?.wholeMatch(of: /[0-9a-f]{10}/) != nil && bug.sentence.hasSuffix("."), "\(bug)")
             for branch in bug.branches {
                 #expect(
-                    branch.first.isKnown && branch.contains(branch.first) && branch.fixed?.isKnown != false, "\(bug)")
+                    branch.first.isPossible && branch.contains(branch.first) && branch.fixed?.isPossible != false,
+                    "\(bug)")
             }
         }
     }
@@ -38,7 +39,14 @@ import Testing
         #expect(evidence(Release(3, 4, 18)).contains { $0.contains("15 parameters. Fixed in 3.6.7") })
     }
 
-    @Test(arguments: [nil, Release(3, 1, 17), Release(3, 6, 8)])
+    @Test func `the list alone can name a release that is later than all known ones`() throws {
+        let bug = try #require(
+            KnownBug("crash | dialog | 0123456789 | 3.5.0- 3.6.0-3.6.40 4.0.0-4.0.9 | A node crashes."))
+        #expect(bug.fix(for: Release(3, 5, 9)) == Release(3, 6, 40))
+        #expect(bug.fix(for: Release(4, 0, 7)) == Release(4, 0, 9))
+    }
+
+    @Test(arguments: [nil, Release(3, 1, 17), Release(3, 6, 11), Release(4, 0, 9)])
     func `no bug is claimed for an unknown, an unlisted or a fixed release`(release: Release?) {
         #expect(evidence(release) == [])
     }

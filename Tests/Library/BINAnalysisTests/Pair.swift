@@ -24,6 +24,7 @@ struct Pair {
         var load = WorkerLoad(saturated: [], waitingBytes: 0, messages: 0)
         /// Further lines of its file, by key.
         var values: [String: [String]] = [:]
+        var release: Release?
         var pingsPhones: Bool?
         var localBindsOnly: Set<Int32>?
     }
@@ -59,6 +60,7 @@ struct Pair {
         report.capabilities = [CapabilityName.contacts: host.isSynced, CapabilityName.dialogs: host.isSynced]
         report.neighbours = host.links[3 - id] == "Up" ? [1: [2], 2: [1]] : [:]
         report.tags = host.tags
+        report.release = host.release
         report.hasTable = host.hasTable
         var examination = ServerExamination()
         examination.number = Int32(second + 1)

@@ -69,7 +69,8 @@ import Testing
     @Test func `the steps of an upgrade are numbered`() {
         let steps = upgradeSteps(from: Release(3, 4, 18), to: Self.release)
         #expect(
-            steps.hasPrefix("1. ") && steps.contains("\n2. ") && steps.contains("\nUntil all servers run 4.0.1:\n- "))
+            steps.hasPrefix("1. ") && steps.contains("\n2. ")
+                && steps.contains("\nUntil all servers run 4.0.1:\n- "))
     }
 
     @Test func `LockedTag makes the tag active with the lock, and takes it away without`() {

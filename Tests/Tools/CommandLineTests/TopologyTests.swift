@@ -98,7 +98,7 @@ import Testing
         (["join", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "2.1"], "2.1"),
         (["join", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "4.0", "--retry", "0"], "--retry"),
         (["compat", "3.4.99", "4.0"], "the last release of 3.4 is 3.4.18"),
-        (["compat", "3.4", "4.0.99"], "does not exist"),
+        (["compat", "3.4", "3.5.99"], "does not exist"),
         (
             [
                 "diff", "--from", "1=bin:127.0.0.1:1", "--id", "9", "--listen", "bin:127.0.0.1:3", "--release", "4.0",

@@ -130,7 +130,7 @@ private enum StoredExamples {
         return contact
     }
 
-    static let dialogs: [Dialog] = [1, 2].compactMap { (number: Int32) in
+    static let dialogs: [Dialog] = [1, 2].map { (number: Int32) in
         var state = DialogState()
         var texts = TextArena()
         state.hashID = number

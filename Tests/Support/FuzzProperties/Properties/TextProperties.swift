@@ -9,6 +9,8 @@ extension FuzzProperty {
         var reader = InputReader(input)
         let form: DialogText.Form = reader.byte() & 1 == 0 ? .untyped : .typed
         let text = reader.rest
+        let kept = DialogText.records(keepingUnreadable: text, form)
+        try require(DialogText.write(kept, form) == text.array, "a part that cannot be read has changed")
         guard let records = DialogText.records(text, form) else { return }
         try require(DialogText.write(records, form) == text.array, "it has other bytes when written again")
         for record in records {
@@ -21,6 +23,9 @@ extension FuzzProperty {
     static let keyValues = FuzzProperty(
         "key-values", largestInput: 1024, inputs: PlainInputs(examples: TextExamples.keyValues)
     ) { input throws(Violation) in
+        let received = KeyValues(received: input)
+        try require(received.isReadable == KeyValues.isReadable(input), "the checks disagree on whether it is readable")
+        try require(received.isReadable || received.text.wireBytes == input.array, "an unreadable text has changed")
         guard let values = KeyValues(input) else { return }
         for entry in values.entries { try require(values[entry.key] != nil, "\(entry.key) is there and is not found") }
         try require(values == KeyValues(input), "it differs when read a second time")
