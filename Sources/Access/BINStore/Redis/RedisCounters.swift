@@ -100,7 +100,7 @@
                 guard let object = RedisReader.parse(json), object["state"]?.integer ?? 0 < 5 else { return true }
                 // Profiles that cannot be read are stored as a text.
                 guard object["profiles"]?.bytes?.isEmpty != false else {
-                    unreadable = object.text(of: "callid")
+                    unreadable = object["callid"]?.string ?? ""
                     return false
                 }
                 let links = (object["profiles"]?.array ?? []).compactMap { record -> ProfileLink? in

@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINReplica
 import BINWire
 
 // Packets about contacts, calls, counters and gateways.

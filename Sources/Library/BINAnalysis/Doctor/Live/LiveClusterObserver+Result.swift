@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINReplica
 import BINWire
 import ManagementProtocol
 import ServerFacts
