@@ -12,8 +12,6 @@ extension RecordPackets {
         case asSent
     }
 
-    var dialogForm: DialogText.Form { dialogs.hasTypedValues ? .typed : .untyped }
-
     func dialogLayout(for match: Match) -> DialogLayout {
         match == .asSent ? dialogs : dialogs.hasTypedValues ? .jTyped : .j
     }
@@ -31,7 +29,8 @@ extension RecordPackets {
         case .contact: return contacts.hasFlagNames || contact(in: version.packet)?.layout == contacts
         case .dialog:
             guard let state = dialog(in: version.packet) else { return true }
-            return state.isPlausible(in: dialogs, source: version.packet.span.bytes)
+            let losesVariables = version.hasBoolean && !release.hasBooleanVariables
+            return !losesVariables && state.isPlausible(in: dialogs, source: version.packet.span.bytes)
         case .gateway, .cache: return true
         }
     }
@@ -109,7 +108,7 @@ extension RecordPackets {
         for field in isRead(version) ? [] : [\DialogState.variables, \.profiles] {
             guard let records = Self.records(state[keyPath: field], in: texts) else { continue }
             let start = texts.count
-            texts += DialogText.write(records, dialogForm)
+            texts += DialogText.write(records, for: release)
             state[keyPath: field] = Text(start..<texts.count)
         }
         var (created, updated) = (DialogCreated(), DialogUpdated())

@@ -144,6 +144,7 @@ package struct RecordPackets: Sendable {
         (version.isRemoval, version.expires) = (state.state == 5, Int64(UInt32(bitPattern: state.timeout)))
         let variables = Self.records(state.variables, in: packet)
         version.variables = variables?.reduce(0) { $0 &+ Self.hash($1.name, $1.value) } ?? 0
+        version.hasBoolean = variables?.contains(where: \.isBoolean) == true
         version.isUnreadable = variables == nil || Self.records(state.profiles, in: packet) == nil
         if !state.caller.cseq.isEmpty {
             version.passage = Self.hash(text(state.caller.routeSet), text(state.callee.routeSet)) | 1
@@ -219,7 +220,7 @@ package struct RecordPackets: Sendable {
                 old.filter { $0.name != name } + (type == 0 ? [] : [.init(name: name, type: type, value: content)])
             // A donor repeats values during each sync (DL-38).
             guard Set(new) != Set(old) else { return nil }
-            texts += DialogText.write(new, dialogForm)
+            texts += DialogText.write(new, for: release)
             message.content.variables = Text(known.packet.count..<texts.count)
         } else if let cseq, texts[former.fromTag.range] == packet[cseq.legTag.range] {
             message.content.caller.generatedCSeq = cseq.generatedCSeq

@@ -57,6 +57,8 @@ package struct RecordVersion: Hashable, Sendable {
     var isOfMidRegistrar = false
     /// Whether the variables or the profiles of a dialog cannot be read. Its sharing tag is then unknown, too (HE-52).
     var isUnreadable = false
+    /// Whether a call has a Boolean variable, which makes an older server drop its variables (DL-48).
+    var hasBoolean = false
     package var packet: [UInt8]
 
     init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }
