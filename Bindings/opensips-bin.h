@@ -107,7 +107,8 @@ osbin_cluster *osbin_connect(const char *agents_or_null, const char *options);
 
 /* Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as a node that listens on an address. Options: cluster, release,
  * timeout in seconds, skips_down_servers, tables, matches_call_id, sip_address, bind_address, queue_limit in bytes, log; for
- * bins:, the PEM files certificate, key and trust. */
+ * bins:, the PEM files certificate, key and trust. A new node can make servers delete calls. So if they share dialogs, the agent
+ * of this machine must show that joining is harmless, or the option allow_dialog_sync must be true. */
 osbin_cluster *osbin_join(const char *servers, int32_t id, const char *address, const char *options);
 
 /* Follows the server of this machine without joining. `management` is its interface, or NULL to find it. */

@@ -8,7 +8,7 @@ import OpenSIPSBIN
 extension Cluster.Options {
     static let names = [
         "cluster", "release", "timeout", "skips_down_servers", "tables", "matches_call_id", "bind_address",
-        "sip_address", "queue_limit", "certificate", "key", "trust", "log",
+        "sip_address", "queue_limit", "certificate", "key", "trust", "log", "allow_dialog_sync",
     ]
 
     /// - Parameters:
@@ -24,6 +24,7 @@ extension Cluster.Options {
         (skipsDownServers, matchesCallID) = (
             try settings.flag("skips_down_servers"), try settings.flag("matches_call_id")
         )
+        allowsDialogSync = try settings.flag("allow_dialog_sync")
         if try settings.flag("log") { logger = log?.logger }
         tables = try settings.texts("tables") ?? tables
         sipAddress = try settings.text("sip_address")

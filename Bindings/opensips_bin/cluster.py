@@ -321,6 +321,7 @@ def join(
     release: str | None = None,
     timeout: float = 30,
     skips_down_servers: bool = False,
+    allow_dialog_sync: bool = False,
     tables: Sequence[str] = ("location",),
     matches_call_id: bool = False,
     sip_address: str | None = None,
@@ -332,7 +333,8 @@ def join(
 ) -> Cluster:
     """Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as the node `id`, which they reach at `listen`.
 
-    Each node that comes up makes servers with a backup sharing tag sync their dialogs. `connect` and `observe` do not.
+    A new node can make servers delete calls without a sharing tag, unless their `cluster_auto_sync` is 0. So if they share
+    dialogs, the agent of this machine must show that joining is harmless, or `allow_dialog_sync` must be set.
     """
     return _joining(**locals())._open()
 

@@ -73,7 +73,9 @@ def cluster(request, checkout):
     marks = reversed(list(request.node.iter_markers("cluster")))
     options = {name: value for mark in marks for name, value in mark.kwargs.items()}
     directory, tool = tempfile.mkdtemp(prefix="live-"), Path(request.config.getoption("tool")).resolve()
-    with own_network(), unittest.mock.patch.dict(os.environ, HOME=directory, XDG_STATE_HOME=directory):
+    # Most members can ask no agent and no server whether joining is harmless. test_joining.py takes this consent back.
+    variables = dict(HOME=directory, XDG_STATE_HOME=directory, OPENSIPS_BIN_ALLOW_DIALOG_SYNC="true")
+    with own_network(), unittest.mock.patch.dict(os.environ, variables):
         cluster = Cluster(checkout, Path(directory), tool, **options)
         yield cluster
         cluster.close()

@@ -106,7 +106,7 @@ def test_agents_replace_the_processes_one_by_one(cluster, failover):
     for n in (3, 2, 1):
         failover.nodes[n].stop()
         options = ["--config", config, "--id", n, "--http", 8080 + n, "--state", failover.folder / str(n)]
-        cluster.launch("agent", *options)
+        cluster.launch("agent", "--stop-unlinks", *options)
         wait("all nodes are well", lambda: all(health(n) == 200 for n in (1, 2, 3)), 45)
         for target in (2, 1):
             failover.move(target)

@@ -210,9 +210,11 @@ def check_refusal(cluster, cause, nodes=NODES, more=lambda: None):
 @pytest.mark.cluster(auto_sync=True)
 def test_calls_without_a_tag_heal(cluster):
     cluster.start(replacing('set_dlg_sharing_tag("host1");', ""), phones=Truth)
+    # Such calls would keep the loopback node down.
+    cluster.start_agents("heal: on")
+    expect("the agents heal", lambda: [cause for cause in map(obstacle, NODES) if cause], 60, lasting=1)
     for node in NODES:
         cluster.phones.dial(node)
-    cluster.start_agents("heal: on")
     # Each server counts all calls without a tag as its own, and adds the counts of the others.
     check_healing(cluster, weight=len(NODES), warnings=("calls-counted-twice", "wrong-setting"))
 
@@ -353,7 +355,8 @@ def test_a_cluster_without_a_database_heals(cluster):
         config = cluster.directory / f"agent{node}.yaml"
         config.write_text(f"mi: {interface(node)}\nheal: on\nagent: {{http: '{address(node)}:5580', "
                           f"key-file: key, row: '{ROW}=bin:127.0.0.1:{5610 + node}'}}\n")
-        cluster.launch("agent", "--json", "--config", config, "--state", cluster.directory / f"state{node}")
+        cluster.launch(
+            "agent", "--json", "--stop-unlinks", "--config", config, "--state", cluster.directory / f"state{node}")
     check_healing(cluster)
 
 

@@ -23,7 +23,7 @@ from harness.server import CAPABILITY
 from harness.stores import ask_redis, complaint, rows, start_redis, wait_for_mirror
 from harness.waiting import wait
 
-CONFIG = f"flags: [NAT]\ndialog-flags: [BILLED]\nsockets: ['udp:{address(1)}:5060 tag sip']\njoin-warning: false\n"
+CONFIG = f"flags: [NAT]\ndialog-flags: [BILLED]\nsockets: ['udp:{address(1)}:5060 tag sip']\n"
 BILLING = replacing("create_dialog();", 'create_dialog(); set_dlg_flag("BILLED"); do_accounting("log", "cdr");')
 pytestmark = pytest.mark.cluster(calls=True, edits=[modules("acc"), BILLING], config=CONFIG)
 # Loses the CAP_UPDATEs that node 2 sends to node 1, as if later ones had overtaken them (GU-12).

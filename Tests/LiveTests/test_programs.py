@@ -223,7 +223,7 @@ def test_publishing_is_closed_unless_permitted(cluster):
     cluster.settings = PUBLISH
     cluster.agent(1).stop()
     config = f"{cluster.directory}/agent1.yaml"
-    cluster.launch("agent", "--config", config, "--token-file", f"{cluster.directory}/token")
+    cluster.launch("agent", "--stop-unlinks", "--config", config, "--token-file", f"{cluster.directory}/token")
     assert "needs a token" in refusal(lambda: opensips_bin.connect(address(1)))
     with opensips_bin.connect(address(1), token=token + "\n") as program:
         wait("the agent knows the others", lambda: [s.state for s in program.status().servers].count("up") == 3, 40)

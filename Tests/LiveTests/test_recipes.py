@@ -134,7 +134,7 @@ def start_agents(cluster, nodes, text):
         own = f'listen: "bin:{address(n)}:5581", http: {8080 + n}' + f', row: "9=bin:127.0.0.1:{5565 + n}"' * is_server
         file.write_text(text + f'mi: "{interface(n)}"\n' * is_server + f"agent: {{{own}}}\n")
         files = ["--config", file, "--key-file", cluster.directory / "key", "--state", cluster.directory / f"state{n}"]
-        agents[n] = cluster.launch("agent", *files, *["--id", n] * (not is_server))
+        agents[n] = cluster.launch("agent", "--stop-unlinks", *files, *["--id", n] * (not is_server))
     return agents
 
 

@@ -43,7 +43,7 @@ def with_many_fields(text, server):
 
 
 pytestmark = pytest.mark.cluster(
-    calls=True, edits=[with_many_fields], config="dialog-flags: [BILLED]\njoin-warning: false\n")
+    calls=True, edits=[with_many_fields], config="dialog-flags: [BILLED]\n")
 
 
 def call(phones, name):

@@ -12,6 +12,7 @@ struct ClusterBenchmark {
     init() throws {
         var configuration = MemberConfiguration(
             cluster: 1, node: 1, url: BINEndpoint(host: "10.0.0.1", port: 5555), release: Release(3, 6, 8))
+        configuration.becomeFullMember()
         configuration.nodes = (2...24).map {
             NodeConfiguration(node: $0, url: BINEndpoint(host: "10.0.0.\($0)", port: 5555))
         }

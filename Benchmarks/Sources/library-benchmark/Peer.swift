@@ -39,6 +39,7 @@ struct Peer: Sendable {
 
     private static func configuration(_ id: Int32, knowing other: Int32) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: .newest)
+        member.becomeFullMember()
         member.nodes = [NodeConfiguration(node: other, url: url(other))]
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger.logLevel = .error

@@ -59,6 +59,18 @@ extension ManagementClient {
             tags: try await resultIfAny(of: .tags, within: timeout))
     }
 
+    /// Makes the server read its table of nodes again, which restarts its links (CL-87).
+    package func reloadNodes(within timeout: Duration) async throws(ManagementError) {
+        try await result(of: .reloadNodes, within: timeout)
+    }
+
+    /// Makes `db_text` read a file again.
+    package func reload(textTable name: String, in folder: String, within timeout: Duration)
+        async throws(ManagementError)
+    {
+        try await result(of: .reload(textTable: name, in: folder), within: timeout)
+    }
+
     /// Returns the remote ends of the server's connections, as `ADDRESS:PORT`; nil if they reach the limit.
     func remoteEndpoints(over transports: Set<String>, limit: Int, within timeout: Duration)
         async throws(ManagementError) -> Set<String>?

@@ -73,6 +73,8 @@ extension Provisioning {
             AgentSetting("agent.listen", optional: agent.url),
             AgentSetting("agent.neighbours", agent.neighbours),
             AgentSetting("agent.row", rowChoice),
+            AgentSetting("agent.stop-unlinks", agent.stopUnlinks),
+            AgentSetting("allow-dialog-sync", allowsDialogSync),
             AgentSetting("agent.site", optional: agent.site),
             AgentSetting("agent.groups", agent.groups),
             AgentSetting("agent.sip", optional: agent.sip),

@@ -21,6 +21,8 @@ package struct AgentSettings: Hashable, Sendable {
 
     /// The node as which the agent joins its server; nil for the one that the server lists.
     package var row: LoopbackNode.Choice?
+    /// Whether the operator's script runs `agent unlink` before each stop of the server (GU-15).
+    package var stopUnlinks = false
 
     package static let defaultHTTP = HostAndPort("127.0.0.1", 5580)
     package static let defaultPort = 5581
@@ -42,6 +44,7 @@ package struct AgentSettings: Hashable, Sendable {
                     throw value.error("row needs an id and a loopback address, such as 9=bin:127.0.0.1:5566, or none")
                 }
                 row = .stated(stated)
+            case .stopUnlinks: stopUnlinks = try value.flag()
             case .sip: sip = try value.sipAddress()
             case .site: site = value.isNull ? nil : try value.label()
             case .groups: groups = try value.list { (item) throws(ProvisioningError) in try item.label() }

@@ -60,7 +60,9 @@ extension Provisioning {
             case .trust: trust = try value.text()
             case .mi where value.word != nil && !value.isNull: management = [try value.managementAddress()]
             case .mi: management = try value.list { (item) throws(ProvisioningError) in try item.managementAddress() }
-            case .joinWarning: warnsBeforeJoining = try value.flag()
+            case .allowDialogSync: allowsDialogSync = try value.flag()
+            // Files of 1.0.0 have this key. Hiding a warning was no consent to the loss of calls.
+            case .joinWarning: break
             case .own:
                 let own = try NodeConfiguration(value)
                 (node, url) = (own.node, own.url)

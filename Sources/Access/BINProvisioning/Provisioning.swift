@@ -45,8 +45,8 @@ package struct Provisioning: Sendable {
     package var relays: [NodeConfiguration] = []
     /// The management interfaces that commands ask instead of joining.
     package var management: [ManagementAddress] = []
-    /// Whether a command warns before it joins the cluster.
-    package var warnsBeforeJoining = true
+    /// Whether the user lets a node come up without evidence that this is harmless (GU-16).
+    package var allowsDialogSync = false
 
     package var agent = AgentSettings()
     package var failover = AgentFailover()

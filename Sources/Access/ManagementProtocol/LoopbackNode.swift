@@ -1,4 +1,4 @@
-package import BINMessages
+import BINMessages
 package import BINWire
 
 /// The node that all servers of a cluster list at a loopback address. On each machine, it is the agent (GU-8).
@@ -52,42 +52,37 @@ package struct LoopbackNode: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "\(node)=\(url)" }
 
+    /// Returns the rows that a server lacks, in the order of its clusters.
+    /// - Parameter taken: the ids that the server does not list, such as its own.
+    package static func missing(in listings: [Int32: ClusterListing], taken: Set<Int32>, beside binAddress: IPAddress?)
+        -> [(cluster: Int32, row: LoopbackNode)]
+    {
+        var clusters = listings
+        var id = listings.values.compactMap(\.loopbackRow?.node).min()
+        return listings.sorted { $0.key < $1.key }.filter { $1.loopbackRow == nil }.map { cluster, listing in
+            let row = LoopbackNode(freeIn: listing, among: clusters, id: id, taken: taken, beside: binAddress)
+            // The next cluster needs another port.
+            clusters[cluster]?.peers[row.node] = .init(url: row.url, link: .down, isEnabled: true, isReachable: false)
+            id = row.node
+            return (cluster, row)
+        }
+    }
+
     /// Returns the SQL that adds the row to the table `clusterer`.
     package func insertion(in cluster: Int32) -> String {
         "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(cluster), \(node), '\(url)');"
     }
 
+    /// Returns SQL that can be repeated. It fails if another node has the id, because the table has a unique key.
+    package func insertionIfMissing(in cluster: Int32, table: String) -> String {
+        "INSERT INTO \(table) (cluster_id, node_id, url) SELECT \(cluster), \(node), '\(url)' FROM (SELECT 1) AS one "
+            + "WHERE NOT EXISTS (SELECT 1 FROM \(table) WHERE cluster_id = \(cluster) AND node_id = \(node) "
+            + "AND url = '\(url)');"
+    }
+
     /// Returns the line that adds the row to a table of `db_text`, which has no defaults. The server fills in the empty id.
     package func textLine(in cluster: Int32) -> String {
         ":\(cluster):\(node):\("\(url)".replacing(":", with: "\\:")):1:3:50:::"
-    }
-
-    /// Returns the sentences and commands by which an operator adds rows to the table of the servers.
-    /// - Parameter hasTextTables: whether the server has loaded `db_text`.
-    package static func addition(of rows: [(cluster: Int32, row: LoopbackNode)], release: Release, hasTextTables: Bool)
-        -> [String]
-    {
-        var lines = ["Add the loopback node once. If 'db_table' renames the table, use that name:"]
-        lines += rows.map { $0.row.insertion(in: $0.cluster) }
-        if hasTextTables {
-            lines += [
-                "If the table is a file of db_text, append this to it on each server instead, and read the file again. FOLDER is the path in db_url:"
-            ]
-            lines += rows.map { $0.row.textLine(in: $0.cluster) }
-            let reload = ManagementRequest.textTables
-            lines += ["opensips-cli -x mi \(release.major < 4 ? reload.name : reload.qualifiedName) FOLDER clusterer"]
-        }
-        return lines + reload(release: release)
-    }
-
-    /// Returns the sentences and commands by which an operator lets the servers read a changed table.
-    package static func reload(release: Release) -> [String] {
-        [
-            "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
-            ServerCommand.reloadNodes.line(for: release),
-            "That restarts the links. Two seconds later, fetch the registrations of that moment on the backup, or on each active server:",
-            ServerCommand.syncPhones.line(for: release),
-        ]
     }
 
     /// Returns the line of a script that adds the row.

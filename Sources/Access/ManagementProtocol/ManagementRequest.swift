@@ -86,8 +86,13 @@ package struct ManagementRequest: Sendable {
     package static let events = Self("events_list", "evi:list")
     /// A command that shows whether `cachedb_local` is loaded. It is never sent.
     package static let localCache = Self("cache_remove_chunk", "cachedb_local:remove_chunk")
-    /// The same for `db_text`.
-    package static let textTables = Self("dbt_reload", "db_text:reload")
+    /// Restarts all links of the server (CL-87).
+    package static let reloadNodes = Self("clusterer_reload", "clusterer:reload")
+
+    /// Makes `db_text` read a file again.
+    package static func reload(textTable name: String, in folder: String) -> Self {
+        Self("dbt_reload", "db_text:reload", ["db_name": .string(folder), "table_name": .string(name)])
+    }
 
     package enum TrunkVerb: String, Sendable { case enable, disable, reload }
 

@@ -64,8 +64,8 @@ package struct ServerExamination: Equatable, Sendable {
 
     /// The files of the configuration, and whether this user may read each. Agents do not pass this on.
     package var files: [String: Bool] = [:]
-    /// Whether `db_text` is loaded. Agents do not pass this on.
-    package var hasTextTables = false
+    /// The id of the server's first process. Agents do not pass this on.
+    package var process: Int32?
 
     package init() {}
 

@@ -9,7 +9,11 @@ package struct ServerProcesses: Sendable {
     /// The ids of the workers, by their socket such as `udp:192.0.2.1:5060`, or under ``streams``.
     private(set) var workers: [String: [Int32]] = [:]
 
+    /// The id that the system has given to the first process.
+    package let first: Int32?
+
     package init(_ result: JSONValue?) {
+        first = result?["Processes"]?.array?.first?["PID"]?.int32
         let prefix = "SIP receiver "
         for process in (result?["Processes"]?.array ?? []).prefix(4096) {
             let type = process.text(of: "Type")

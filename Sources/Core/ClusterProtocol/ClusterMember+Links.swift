@@ -226,7 +226,7 @@ extension ClusterMember {
 
     mutating func takePing(_ ping: Ping, _ index: Int, _ source: PacketSource) {
         table[index].knowsThisRun = true
-        guard configuration.comesUp else { return pingFailedNode(index) }
+        guard configuration.comesUp, mayAnswer(ping, of: index) else { return pingFailedNode(index) }
         answer(pong(for: index, withNodes: ping.requestsNodeList != 0), source, table[index].dialect)
         if ping.requestsNodeList != 0 {
             table[index].secondPongDueAt = now.nanoseconds.adding(configuration.timing.restartDelay.wholeNanoseconds)

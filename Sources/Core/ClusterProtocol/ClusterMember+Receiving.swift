@@ -144,6 +144,7 @@ extension ClusterMember {
             if let stale, !table[index].addresses.contains(source.address) { throw stale }
             let update = try decode(CapabilityUpdate.self, packet, layout)
             try checkPath(update.path.nodes, of: id)
+            noteSharers(in: update, packet.bytes, of: index, from: source)
             if let stale {
                 takeUnknownCapabilities(update, index, packet)
                 replyIfAsked(update, index)

@@ -36,6 +36,8 @@ public struct ClusterMember: MemberStateMachine {
     var otherServers: [Int32] = []
     /// Whether this node stays down because its server is about to stop (GU-15).
     var awaitsStop = false
+    /// Why this node must leave, under a ``MemberConfiguration/joinCondition``.
+    package internal(set) var joinRefusal: JoinRefusal?
 
     var capabilities: [OwnCapability]
     /// Whether this node last announced its contacts as synced although it takes no pings, and when, in nanoseconds.

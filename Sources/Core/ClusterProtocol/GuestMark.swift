@@ -8,7 +8,10 @@ package enum GuestMark {
     package static let standby = WireName("ext-standby")
     /// The member has no contacts. It announces them only to withdraw an earlier announcement of its id.
     package static let observer = WireName("ext-observer")
+    /// The member plays a server in a test or a demo, but deletes no calls when a node comes up.
+    package static let standIn = WireName("ext-stand-in")
 
+    /// Returns whether a capability marks a guest.
     static func isMark(_ name: WireName) -> Bool { name == standby || name == observer }
 
     /// Returns the capabilities that a node has in effect, without the marks.
@@ -16,7 +19,7 @@ package enum GuestMark {
         let hasContacts = announced.first { $0.name == standby }?.isSynced
         let isObserver = announced.contains { $0.name == observer }
         return announced.compactMap { capability in
-            guard !isMark(capability.name) else { return nil }
+            guard !isMark(capability.name), capability.name != standIn else { return nil }
             guard capability.name == contacts, !capability.isSynced else { return capability }
             if let hasContacts { return AnnouncedCapability(name: contacts, isSynced: hasContacts) }
             return isObserver ? nil : capability
@@ -28,6 +31,13 @@ extension NodeCapabilities {
     /// Returns whether the node is a guest that serves contacts (GU-2).
     package func isStandby(in packet: RawSpan) -> Bool {
         capabilities.contains { $0.capability.string(in: packet) == GuestMark.standby.description }
+    }
+
+    /// Returns whether the node shares dialogs, and has no mark of this toolkit.
+    func isDialogServer(in packet: RawSpan) -> Bool {
+        let names = Set(capabilities.compactMap { $0.capability.string(in: packet) })
+        let marks = [GuestMark.standby, GuestMark.observer, GuestMark.standIn].map(\.description)
+        return names.contains(CapabilityName.dialogs) && names.isDisjoint(with: marks)
     }
 
     /// Returns the capabilities that the node has in effect.

@@ -7,6 +7,12 @@ extension MemberConfiguration {
         case settings
     }
 
+    /// Makes this a member like a server: other nodes route packets through it, and leave a share of the NAT pings to it.
+    public mutating func becomeFullMember() {
+        takesPings = true
+        attractsRoutes = true
+    }
+
     /// Makes this a member that takes no work from the servers (Spec/extensions/guest.md).
     ///
     /// Servers leave no NAT pings to it, and no route leads through it. It has no sharing tags and is not a seed. Its
@@ -15,8 +21,9 @@ extension MemberConfiguration {
 
     package mutating func becomeHarmless(keeping duties: [Duty]) {
         takesPings = false
+        attractsRoutes = duties.contains(.routes)
         // A member that passes no messages on may misread some.
-        if !duties.contains(.routes) { (attractsRoutes, allowsMisreading) = (false, true) }
+        if !attractsRoutes { allowsMisreading = true }
         if !duties.contains(.settings) { (capabilities, tags, isSeed) = ([], [], false) }
     }
 }

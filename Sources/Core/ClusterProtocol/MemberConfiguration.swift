@@ -2,6 +2,8 @@ public import BINMessages
 public import BINWire
 
 /// The configuration of this node: its place in the cluster, its data, and what peers may do.
+///
+/// By default, the node is a guest that takes no work from the servers. ``becomeFullMember()`` changes that.
 public struct MemberConfiguration: Hashable, Sendable {
     /// The ID of the cluster; 1 or higher.
     public var cluster: Int32
@@ -26,13 +28,15 @@ public struct MemberConfiguration: Hashable, Sendable {
     /// Whether this node relays packets for other nodes (CL-36). If not, it also reports no links.
     public var relays = true
     /// Whether this node reports its links, so that other nodes route packets through it (CL-83).
-    public var attractsRoutes = true
-    /// Whether servers may count this node when they divide the NAT pings (UL-41). Set it to false unless the program
-    /// pings phones. The node then offers its contacts to servers only while none of them has any (GU-2).
-    public var takesPings = true
+    public var attractsRoutes = false
+    /// Whether servers may count this node when they divide the NAT pings (UL-41). Set it only if the program pings
+    /// phones. Otherwise the node offers its contacts to servers only while none of them has any (GU-2).
+    public var takesPings = false
     /// Whether servers see this node come up, which makes them sync their dialogs (DL-35). If not, they send it no data,
     /// but accept its packets (GU-4).
     package var comesUp = true
+    /// If set, this node comes up only for nodes that reach no server with shared dialogs (GU-17).
+    package var joinCondition: JoinCondition?
     /// Whether each server has a member with this id, and knows it at a loopback address (GU-8).
     package var sharesID = false
     /// Whether this node keeps a copy of the records. It then takes no server's word that a node runs, and asks for the

@@ -26,6 +26,7 @@ struct Node: Hashable, Sendable {
     var strangers = SortedIDs()
     var isReachable = false
     var life = SignsOfLife()
+    var clearance = Clearance()
     /// Whether it has ended the link itself, after all its data.
     var hasLeft = false
 

@@ -95,6 +95,11 @@ extension ServerSettings {
         return ["/b", "/br", "/rb"].contains(name[slash...])
     }
 
+    /// Whether `cluster_auto_sync` is other than 0 in the running server; nil if that is unknown.
+    package var syncsDialogsByItself: Bool? {
+        isNewer ? nil : number("dialog.cluster_auto_sync", default: 1).map { $0 != 0 }
+    }
+
     /// Whether the server is known to register no trunk that has a sharing tag.
     package var ignoresTagsOfTrunks: Bool {
         !isNewer && loads("uac_registrant") && number("uac_registrant.enable_clustering", default: 0) == 0

@@ -3,11 +3,11 @@
 extension ServerSettings {
     /// The keys that only the checks of databases read. An unknown value is ``unknownStorage``, and leaves the file fully read.
     static let storageKeys = Set(
-        ["usrloc", "dialog", "b2b_entities", "presence", "pua"].map { "\($0).db_url" } + [
+        ["usrloc", "dialog", "b2b_entities", "presence", "pua", "clusterer"].map { "\($0).db_url" } + [
             defaultDatabase, "usrloc.sql_write_mode", "usrloc.skip_replicated_db_ops", "dialog.db_mode",
-            "dialog.table_name", "b2b_entities.db_mode", "pua.update_period",
+            "dialog.table_name", "b2b_entities.db_mode", "pua.update_period", "clusterer.db_table",
         ])
-    static let defaultDatabase = "core.db_default_url"
+    package static let defaultDatabase = "core.db_default_url"
     private static let unknownStorage = "?"
     private static let localDatabase = "local"
 

@@ -256,6 +256,7 @@ package struct SharedSetting: Sendable {
             [
                 "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
                 "nathelper.remove_on_timeout_bflag", "registrar.max_contacts", "dialog.dlg_sharing_tag",
+                "dialog.cluster_auto_sync",
             ] + acceptKeys.keys + ServerSettings.storageKeys
         let timers = counterTimers.flatMap { [$0.interval, $0.expiry] }
         return laterKeys.union([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, timers].joined())

@@ -189,6 +189,8 @@ extension ClusterNode {
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
+    package func askWhoSharesDialogs(_ node: Int32) { act { $0.askWhoSharesDialogs(node, at: $1) } }
+
     package func unlinkUntilRestart() { act { $0.unlinkUntilRestart(at: $1) } }
 
     package func note(otherServers: [Int32]) { act { member, _ in member.note(otherServers: otherServers) } }

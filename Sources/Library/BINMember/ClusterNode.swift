@@ -143,6 +143,7 @@ public actor ClusterNode: Service, MemberNode {
         tasks.start { await self.takePackets() }
         if configuration.member.followsRecords { tasks.start { await self.renewConnections() } }
         await tasks.run { await self.leave() }
+        if let refusal = member.joinRefusal { throw refusal }
     }
 
     /// Opens the port, unless it is open. After a failure, the node cannot be used.
@@ -188,7 +189,10 @@ public actor ClusterNode: Service, MemberNode {
         inbox.finish()
     }
 
-    package func batchEnded() { configuration.observer?.batchEnded() }
+    package func batchEnded() {
+        configuration.observer?.batchEnded()
+        if member.joinRefusal != nil { tasks.stop() }
+    }
 
     package var hasChores: Bool {
         !waits.isEmpty || pacing.values.contains { !$0.isConfirmed } || configuration.observer?.needsTicks == true

@@ -1,3 +1,4 @@
+import BINFormats
 import BINManagement
 import BINMember
 import BINMessages
@@ -45,8 +46,8 @@ extension Cluster {
 
     /// Joins a cluster as a member, calls `body`, and leaves.
     ///
-    /// > Warning: Each node that comes up makes servers with a backup sharing tag sync their dialogs, unless their
-    /// > parameter `cluster_auto_sync` is 0. ``connect(_:token:options:_:)`` and ``observe(_:options:_:)`` have no such effect.
+    /// A new node can make servers delete calls. So if they share dialogs, the agent of this machine must show that joining
+    /// is harmless, or ``Options/allowsDialogSync`` must be set. ``connect(_:token:options:_:)`` needs neither.
     /// - Parameters:
     ///   - servers: one or more servers, such as `1=bin:sip1:5555, 2=bin:sip2:5555`. One must answer. It names the others.
     ///   - id: the node id of this program. No other node may have it.
@@ -62,6 +63,14 @@ extension Cluster {
         (member.discoversNodes, member.admitsStrangers) = (true, false)
         member.permissions.removesNodes = true
         member.sipAddress = options.sipAddress ?? ""
+        if !options.allowsDialogSync, !MemberConfiguration.environmentAllowsDialogSync {
+            do {
+                let consent = "the option allowsDialogSync (allow_dialog_sync in C and Python)"
+                try await member.requireHarmlessJoin(by: [{ await surveyOfLocalAgent(options) }], unless: consent)
+            } catch {
+                throw ClusterError(.refused, "cannot join: \(error)")
+            }
+        }
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)
         configuration.logger.logLevel = .error
@@ -79,6 +88,13 @@ extension Cluster {
             async let _: Void = board.run(members: { [publisher.source] }, snapshot: publisher.source.snapshot)
             return try await cluster.releasingContacts(after: body)
         }
+    }
+
+    private static func surveyOfLocalAgent(_ options: Options) async -> JoinSurvey? {
+        var request = AgentRequest(.GET, JoinSurvey.path, ["cluster": "\(options.cluster)"])
+        request.patience = options.timeout
+        guard let answer = try? await AgentClient(nil, token: nil, options).ask(request, of: 0) else { return nil }
+        return (try? JSONParser.parse(answer.body)).flatMap(JoinSurvey.init(json:))
     }
 
     /// Follows the server of this machine without joining its cluster, while `body` runs. Publishing is not possible.
@@ -121,7 +137,9 @@ extension Cluster {
                 }
             } catch {
                 let named = error is SessionError ? [] : source.member?.nodes.filter(\.isEnabled).map(\.node) ?? []
-                outcome.yield(ClusterError(.unavailable, await cause(of: error, at: source.member?.url), nodes: named))
+                let isRefused = await source.memberSource?.node.member.joinRefusal != nil
+                let reason = await cause(of: error, at: source.member?.url)
+                outcome.yield(ClusterError(isRefused ? .refused : .unavailable, reason, nodes: named))
             }
         }()
         guard let failure = await outcomes.first(where: { _ in true }), !Task.isCancelled else {

@@ -13,6 +13,9 @@ extension Cluster {
         public var timeout: Duration
         /// Whether contacts count as published although a server is down. It gets them only if it syncs later.
         public var skipsDownServers = false
+        /// Whether to join without evidence that this is harmless. Servers can then delete calls that have no sharing tag,
+        /// unless their `cluster_auto_sync` is 0. `OPENSIPS_BIN_ALLOW_DIALOG_SYNC=true` in the environment has the same effect.
+        public var allowsDialogSync = false
         /// The contact tables of the servers, besides those that have contacts.
         public var tables = ["location"]
         /// Whether the servers tell contacts apart by their Call-IDs (`matching_mode` 1).

@@ -4,16 +4,11 @@ import ManagementProtocol
 import Testing
 
 @Suite struct LoopbackRowTests {
-    @Test(arguments: [false, true]) func `the steps that add a row fit the database and the release`(isText: Bool)
-        throws
-    {
-        let row = try #require(LoopbackNode("9=bin:127.0.0.1:5566"))
-        let lines = [Release(3, 6, 8), Release(4, 0, 1)].map {
-            LoopbackNode.addition(of: [(1, row)], release: $0, hasTextTables: isText)
-        }
-        #expect(lines[0].contains(#":1:9:bin\:127.0.0.1\:5566:1:3:50:::"#) == isText)
-        #expect(lines[1].contains("opensips-cli -x mi db_text:reload FOLDER clusterer") == isText)
-        #expect(lines.map(\.last) == ["opensips-cli -x mi ul_cluster_sync", "opensips-cli -x mi usrloc:cluster_sync"])
+    @Test func `each cluster without a row gets one, with the same id and a port of its own`() {
+        let listing = ClusterListing(peers: [2: peer()])
+        let rows = LoopbackNode.missing(in: [1: listing, 2: listing], taken: [9], beside: nil)
+        #expect(rows.map { "\($0.cluster) \($0.row)" } == ["1 10=bin:127.0.0.1:5566", "2 10=bin:127.0.0.1:5567"])
+        #expect(rows.first?.row.textLine(in: 1) == #":1:10:bin\:127.0.0.1\:5566:1:3:50:::"#)
     }
 
     private func peer(_ url: String = "bin:h:1", link: ListedLink = .up, isReachable: Bool = true)

@@ -34,6 +34,7 @@ import Testing
     static func play(_ recording: Recording, as node: Int32) throws -> Played {
         var configuration = MemberConfiguration(
             cluster: 1, node: node, url: try #require(recording.urls[node]), release: recording.release)
+        configuration.becomeFullMember()
         let sent = recording.sent(by: node)
         let introduces = recording.packets.contains {
             $0.message(NodeDescription.self, recording.layout) != nil

@@ -52,6 +52,7 @@ struct Simulation {
         _ id: Int32, knows: [Int32] = [], release: Release = Release(3, 6, 8)
     ) -> MemberConfiguration {
         var configuration = MemberConfiguration(cluster: 1, node: id, url: url(id), release: release)
+        configuration.becomeFullMember()
         configuration.nodes = knows.map { NodeConfiguration(node: $0, url: url($0)) }
         configuration.discoversNodes = true
         return configuration

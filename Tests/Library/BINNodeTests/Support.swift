@@ -99,6 +99,7 @@ struct Cluster {
         _ id: Int32, knows: [Int32], _ configure: (inout MemberConfiguration) -> Void = { _ in }
     ) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: release)
+        member.becomeFullMember()
         member.nodes = knows.map { NodeConfiguration(node: $0, url: url($0)) }
         member.discoversNodes = true
         member.timing.restartDelay = .milliseconds(50)

@@ -26,6 +26,7 @@ private struct Patient {
 
     private func configuration(_ id: Int32, knows: [Int32]) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: .newest)
+        member.becomeFullMember()
         member.nodes = knows.filter { $0 != id }.map { NodeConfiguration(node: $0, url: url($0)) }
         member.discoversNodes = true
         member.timing.seedFallback = .milliseconds(100)

@@ -92,6 +92,7 @@ import Testing
             )
             var options = Cluster.Options(timeout: busyLimit)
             options.skipsDownServers = true
+            options.allowsDialogSync = true
             try await stage.site.host(12).run { [options] in
                 try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
                     try await $0.publish(contact)

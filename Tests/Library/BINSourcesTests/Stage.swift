@@ -68,6 +68,7 @@ actor Stage {
 
     nonisolated func configuration(_ id: Int32) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: Self.release)
+        member.becomeFullMember()
         member.nodes = (id > 3 && given.contains(.one) ? [1] : [1, 2, 3]).filter { $0 != id }.map { other in
             var node = NodeConfiguration(node: other, url: url(other))
             if id <= 3 { node.sipAddress = sipAddress(other) }

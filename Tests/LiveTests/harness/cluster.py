@@ -332,7 +332,9 @@ class Cluster:
         interface = f"mi: {server.interface}\n" * ("mi:" not in settings)
         config.write_text(f"id: {MEMBER}\n{interface}{settings}\n"
                           f"agent: {{http: '{address(node)}:5580', key-file: key{row}}}\n")
-        return self.launch("agent", "--json", "--config", config, "--state", self.directory / f"state{node}")
+        # The tests end servers with SIGKILL, so no stop can hang.
+        return self.launch(
+            "agent", "--json", "--stop-unlinks", "--config", config, "--state", self.directory / f"state{node}")
 
     def start_agents(self, settings=None, nodes=None):
         """Starts agents, and keeps their settings for later calls of `agent`. Does not wait."""

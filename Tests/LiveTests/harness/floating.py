@@ -38,7 +38,8 @@ class Pair:
             config.write_text(f"mi: {host.server.interface}\n{settings}\n"
                               f"agent: {{key-file: {self.cluster.directory}/key, row: '9=bin:127.0.0.1:5566'}}\n")
             state = host.server.directory / "state"
-            self.agents[host] = host.spawn(self.cluster.tool, "agent", "--config", config, "--state", state)
+            self.agents[host] = host.spawn(
+                self.cluster.tool, "agent", "--stop-unlinks", "--config", config, "--state", state)
 
     def status(self, host):
         time.sleep(1)

@@ -170,8 +170,11 @@ import Testing
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
         let used: [Int32: LoopbackNode] =
             hasWrongRow ? [1: LoopbackNode(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))] : [:]
-        let step = steps.row(of: 1, [1: listing], used: used, beside: []) { _ in "no link" }
-        #expect(step.next?.contains { $0.contains("'bin:[::1]:5566'") } == true)
+        let step = steps.row(of: 1, [1: listing], used: used) { _ in
+            LoopbackObstacle(cause: .gap("no link"), server: "")
+        }
+        let missing = LoopbackNode.missing(in: [1: listing], taken: [], beside: nil).map { $0.row.insertion(in: 1) }
+        #expect((hasWrongRow ? step.next : missing)?.contains { $0.contains("'bin:[::1]:5566'") } == true)
     }
 
     @Test func `a right that the service lacks has a remedy`() {
@@ -213,16 +216,9 @@ import Testing
         }
         listing.isDynamic = isDynamic
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
-        let calls = finding("different-data", .init(node: 2, capability: CapabilityName.dialogs), .warning)
-        #expect(
-            steps.row(of: 10, [4: listing], used: [:], beside: [calls]) { _ in nil }.next
-                == ["Wait until the servers have the same calls."])
-        let step = steps.row(of: 10, [4: listing], used: [:], beside: []) { _ in nil }
-        let line =
-            isDynamic
-            ? "  row: 11=bins:127.0.0.1:5567"
-            : "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (4, 11, 'bins:127.0.0.1:5567');"
-        #expect(!step.isActive && step.next?.contains(line) == true && step.cost?.contains("reload") == !isDynamic)
+        let step = steps.row(of: 10, [4: listing], used: [:]) { _ in nil }
+        let line = isDynamic ? "  row: 11=bins:127.0.0.1:5567" : "sudo opensips-bin agent add-node"
+        #expect(!step.isActive && step.next?.last == line && step.cost?.contains("links restart") == !isDynamic)
     }
 
     @Test(arguments: [[9, 2], [2, 9]] as [[Int32]], [true, false])
@@ -235,7 +231,7 @@ import Testing
         if hasTag { listing.tags["vip"] = false }
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
         let row = LoopbackNode(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))
-        let step = steps.row(of: 1, [1: listing], used: [1: row], beside: []) { _ in nil }
+        let step = steps.row(of: 1, [1: listing], used: [1: row]) { _ in nil }
         let expected = [
             "DELETE FROM clusterer WHERE cluster_id = 1 AND node_id = 9;",
             "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (1, 9, 'bin:127.0.0.1:5566');",
@@ -247,8 +243,8 @@ import Testing
     @Test func `an obstacle that ends while it is read is reported once`() {
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
         let row = LoopbackNode(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))
-        var reasons = ["the agent has just joined"]
-        let step = steps.row(of: 1, [1: ClusterListing()], used: [1: row], beside: []) { _ in reasons.popLast() }
+        var reasons = [LoopbackObstacle(cause: .gap("the agent has just joined"), server: "")]
+        let step = steps.row(of: 1, [1: ClusterListing()], used: [1: row]) { _ in reasons.popLast() }
         #expect(step.state == "the agent has just joined")
     }
 

@@ -1,5 +1,6 @@
 import BINMessages
 import BINWire
+import ClusterProtocol
 import ManagementProtocol
 import Testing
 
@@ -27,6 +28,7 @@ import Testing
         ]
         let results = listings.map { listing in
             var entry = LoopbackEntry()
+            entry.note(.harmless, among: [2], cost: .zero, at: .zero)
             return entry.isOpen(listing, to: row, at: .zero)
         }
         #expect(results == [false, false, true, true, true])
@@ -35,7 +37,41 @@ import Testing
     @Test func `the node comes up beside a server that has stayed unsynced since its first link`() {
         var entry = LoopbackEntry()
         let steps = [(listing(link: .down), 0), (listing(), 20), (listing(), 34), (listing(), 35)]
-        let results = steps.map { entry.isOpen($0, to: row, at: .seconds($1)) }
+        let results = steps.map { listing, seconds in
+            entry.note(.harmless, among: [2], cost: .zero, at: .seconds(seconds))
+            return entry.isOpen(listing, to: row, at: .seconds(seconds))
+        }
         #expect(results == [false, false, false, true])
+    }
+
+    @Test func `a new node needs a recent verdict about all nodes in reach`() {
+        let cases: [(JoinVerdict, nodes: Set<Int32>, age: Int)] = [
+            (.harmless, [2], 1), (.harmless, [2], 5), (.harmless, [], 1), (.harmful(server: 2), [2], 1),
+        ]
+        let results = cases.map { verdict, nodes, age in
+            var entry = LoopbackEntry()
+            entry.note(verdict, among: nodes, cost: .zero, at: .zero)
+            return entry.isOpen(listing(isSynced: true), to: row, at: .seconds(age))
+        }
+        #expect(results == [true, false, false, false])
+    }
+
+    @Test func `a reachable id overrules a verdict, also while the server has no link`() {
+        var entry = LoopbackEntry()
+        entry.note(.harmful(server: 2), among: [2], cost: .zero, at: .zero)
+        let listings = [
+            listing(isSynced: true), listing(isRouted: true), listing(link: .down), listing(isSynced: true),
+        ]
+        let results = listings.map { listing in
+            _ = entry.isOpen(listing, to: row, at: .zero)
+            return entry.isAdmitted
+        }
+        #expect(results == [false, true, true, false] && entry.objection == nil)
+    }
+
+    @Test func `a costly survey is repeated rarely`() {
+        var entry = LoopbackEntry()
+        entry.note(.harmful(server: 2), among: [2], cost: .seconds(10), at: .zero)
+        #expect(!entry.needsVerdict(at: .seconds(180)) && entry.needsVerdict(at: .seconds(200)))
     }
 }

@@ -30,6 +30,7 @@ private struct Site {
 
     private func member(_ id: Int32) throws -> ClusterNode {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: .newest)
+        member.becomeFullMember()
         let others: [Int32] = [1, 2, 3, 11, 12, 13].filter { $0 != id }
         member.nodes = others.map { NodeConfiguration(node: $0, url: url($0)) }
         member.tags = id < 10 ? [TagConfiguration(Self.tag)] : []

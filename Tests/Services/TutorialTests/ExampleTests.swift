@@ -108,6 +108,7 @@ import Testing
         var runners = try [Int32(1), 2].map { node in
             var configuration = MemberConfiguration(
                 cluster: 1, node: node, url: network.url(node), release: Self.release)
+            configuration.becomeFullMember()
             configuration.nodes = [NodeConfiguration(node: 3 - node, url: network.url(3 - node))]
             return ClusterRunner(
                 member: try ClusterMember(configuration),

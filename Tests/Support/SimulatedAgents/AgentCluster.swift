@@ -154,8 +154,8 @@ actor AgentCluster {
         }
     }
 
-    func call(_ callID: String, at id: Int32) async throws {
-        var call = ModelCall(callID)
+    func call(_ callID: String, at id: Int32, tag: String? = nil) async throws {
+        var call = ModelCall(callID, tag: tag)
         call.start = Int64(NodeClock.unixMilliseconds / 1000)
         call.timeout = call.start + 3600
         let bucket = Int32(sequences.count % 4096)

@@ -58,6 +58,7 @@ final class SimulatedServer: Sendable {
                 [.modificationDate: Date.distantPast], ofItemAtPath: configurationFile)
         }
         var member = MemberConfiguration(cluster: 1, node: id, url: Self.url(of: id), release: ModelServer.release)
+        member.becomeFullMember()
         member.nodes = options.nodes.filter { $0 != id }.map { NodeConfiguration(node: $0, url: Self.url(of: $0)) }
         for index in member.nodes.indices where !linksToPeers { member.nodes[index].url.port += 1 }
         member.comesUp = linksToPeers
@@ -113,7 +114,7 @@ final class SimulatedServer: Sendable {
         "version", "which", "uptime", "arg", "ps", "get_statistics", "sr_list_reports", "list_tcp_conns",
         "clusterer_list", "clusterer_list_topology", "clusterer_list_cap", "clusterer_list_shtags",
         "clusterer_shtag_set_active", "ul_dump",
-        "ul_show_contact", "dlg_list",
+        "ul_show_contact", "dlg_list", "dlg_list_ctx",
     ]
 
     @Sendable func result(of command: String, _ parameters: JSONValue?) async -> JSONValue? {
@@ -160,8 +161,19 @@ final class SimulatedServer: Sendable {
                 })
         case "clusterer_shtag_set_active": return (try? await node.activate(tag: "vip")).map { "OK" }
         case "ul_show_contact": return .null
+        case "dlg_list_ctx": return parameters.flatMap(tagsOfCalls)
         default: return nil
         }
+    }
+
+    /// Returns a page of the calls, with only their states and their variables.
+    private func tagsOfCalls(_ page: JSONValue) -> JSONValue? {
+        guard let index = page["index"]?.integer, let count = page["counter"]?.integer else { return nil }
+        let calls = state.act { $0.records.dialogs }.dropFirst(Int(index)).prefix(Int(count)).map { call -> JSONValue in
+            let values = call.variables.map { JSONValue.object([($0, .string($1))]) }
+            return ["state": 4, "callid": .string(call.callID), "context": ["values": .array(values)]]
+        }
+        return ["Dialogs": .array(calls)]
     }
 
     private var statistics: JSONValue {

@@ -28,6 +28,7 @@ struct OwnNode {
         let network = UInt8.random(in: 70..<250)
         let url = BINEndpoint(host: "127.0.\(network).\(id)", port: port)
         var member = MemberConfiguration(cluster: 1, node: id, url: url, release: release)
+        member.becomeFullMember()
         member.tags = [TagConfiguration("vip", isActive: true)]
         member.timing.pingInterval = .milliseconds(800)
         member.timing.pingTimeout = .milliseconds(800)

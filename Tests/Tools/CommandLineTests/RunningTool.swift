@@ -18,7 +18,7 @@ final class RunningTool {
         process.arguments = arguments
         // The command reads no configuration file.
         process.environment = ProcessInfo.processInfo.environment
-            .merging(["OPENSIPS_BIN_CONFIG": "", "OPENSIPS_BIN_JOIN_WARNING": "false"]) { $1 }.merging(environment) {
+            .merging(["OPENSIPS_BIN_CONFIG": ""]) { $1 }.merging(environment) {
                 $1
             }
         let files = try ["output", "errors"].map { [directory] in

@@ -19,7 +19,6 @@ import Testing
             arguments,
             environment: [
                 "HOME": server.folder, "OPENSIPS_BIN_CONFIG": config == nil ? "" : file,
-                "OPENSIPS_BIN_JOIN_WARNING": "",
             ])
         #expect(try await tool.end() == status, "\(tool.output) \(tool.errors)")
         return tool
@@ -54,16 +53,11 @@ import Testing
         }
     }
 
-    @Test func `configured nodes are joined after one warning, unless the local server is chosen`() async throws {
+    @Test func `configured nodes are joined, unless the local server is chosen`() async throws {
         let (server, cluster) = (try StandInServer(), LoopbackCluster())
         defer { server.stop() }
         let config = "id: 9\nlisten: bin:\(cluster.address(2))\nnodes: [{id: 1, url: 'bin:\(cluster.address(1))'}]\n"
-        #expect(
-            try await run(["tag"], on: server, status: 1, config: config).errors.ranges(of: "cluster_auto_sync").count
-                == 1)
-        #expect(
-            try await !run(["tag"], on: server, status: 1, config: config + "join-warning: false").errors.contains(
-                "warning"))
+        #expect(try await run(["tag"], on: server, status: 1, config: config).errors.contains("connection refused"))
         #expect(
             try await run(["contacts", "--local"], on: server, config: config).errors == "opensips-bin: 2 contacts\n")
         #expect(try await run(["contacts"], on: server, config: config + "mi: \(server.fifo)").lines.count == 3)

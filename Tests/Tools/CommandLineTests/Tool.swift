@@ -38,7 +38,7 @@ struct Tool {
     ) async throws -> Result {
         let process = Process()
         process.environment = ProcessInfo.processInfo.environment.merging([
-            "TZ": "UTC", "OPENSIPS_BIN_JOIN_WARNING": "false",
+            "TZ": "UTC"
         ]) { $1 }.merging(environment) {
             $1
         }

@@ -6,8 +6,13 @@ package import ServerFacts
 
 /// The configuration file of a server that runs on this machine, also in a container (MI-18).
 struct ConfigurationFile: Sendable {
-    /// The settings, whose failure is a phrase after "because", and ``ServerExamination/files``.
-    typealias Reading = (settings: Result<ServerSettings, ServerFailure>, files: [String: Bool])
+    struct Reading {
+        /// The failure is a phrase after "because".
+        let settings: Result<ServerSettings, ServerFailure>
+        /// See ``ServerExamination/files``.
+        var files: [String: Bool] = [:]
+        var nodeTable: NodeTableAddress?
+    }
 
     private let server: Server
     private let arguments: ServerArgumentList
@@ -22,7 +27,7 @@ struct ConfigurationFile: Sendable {
     /// - Parameter age: the seconds since the start of the server.
     func read(age: Int32?) async -> Reading {
         guard !arguments.words.isEmpty else {
-            return (.failure(ServerFailure("the server does not name its file")), [:])
+            return Reading(settings: .failure(ServerFailure("the server does not name its file")))
         }
         // A server elsewhere must not choose the files that are read here.
         var isLocal = true
@@ -30,7 +35,7 @@ struct ConfigurationFile: Sendable {
             isLocal = await BlockingWork.run { _ in LocalTraffic.resolve(host)?.isLoopback == true }
             if !isLocal { isLocal = await LocalTraffic.isOwn(host) }
         }
-        guard isLocal else { return (.failure(ServerFailure("its file is on another machine")), [:]) }
+        guard isLocal else { return Reading(settings: .failure(ServerFailure("its file is on another machine"))) }
         return await BlockingWork.run { _ in
             read(started: age.map { Int(CaptureTime.now.secondsSinceEpoch) - Int($0) })
         }
@@ -54,20 +59,21 @@ struct ConfigurationFile: Sendable {
             }
             do {
                 let bytes = try load(path, ScriptReader.sizeLimit + 1)
-                var settings = ScriptReader.settings(
-                    in: bytes, at: path, preprocessor: arguments.preprocessor, files: load)
+                let contents = ScriptReader.contents(
+                    of: bytes, at: path, preprocessor: arguments.preprocessor, files: load)
+                var settings = contents.settings
                 guard settings.node == server.id || settings.node == nil && (root != nil || settings.obstacle != nil)
                 else {
-                    return (.failure(ServerFailure("\(path) belongs to another node")), [:])
+                    return Reading(settings: .failure(ServerFailure("\(path) belongs to another node")))
                 }
                 settings.release = server.release
                 settings.isNewer = started.map { latest > $0 + 1 } ?? false
-                return (.success(settings), files)
+                return Reading(settings: .success(settings), files: files, nodeTable: contents.nodeTable)
             } catch {
                 failure = ServerFailure("\(path) cannot be read: \(error.reason)")
             }
         }
-        return (.failure(failure), files)
+        return Reading(settings: .failure(failure), files: files)
     }
 
     /// The folder of the server in `/proc`; nil unless the process with its id has its arguments.

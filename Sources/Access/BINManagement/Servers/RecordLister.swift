@@ -67,14 +67,14 @@ package struct RecordLister: Sendable {
     // MARK: Dialogs
 
     /// The number of dialogs that fit into a datagram, with their SDPs.
-    private static let shortPage = 12
+    static let shortPage = 12
     /// The number of Call-IDs above which one list costs less than their searches.
     private static let searchLimit = 100
     /// The number of forked calls about which other servers are asked, and of profiles that are looked up.
     private static let lookUpLimit = 1000
 
     /// Whether a list with variables and profiles is harmless, by the latest release and modules of the server (MI-11).
-    private var mayListContexts: Bool {
+    var mayListContexts: Bool {
         let traits = client.traits.value
         return !traits.hasMediaRelay && !(Release(3, 4, 0)...Release(3, 4, 2)).contains(traits.release ?? .newest)
     }
@@ -159,7 +159,7 @@ package struct RecordLister: Sendable {
     }
 
     /// Returns a part of the list, and the length of the whole; nil if the part is too long for the interface.
-    private func page(
+    func page(
         _ range: Range<Int>, withContext: Bool
     ) async throws(ManagementError) -> (items: [JSONValue], total: Int)? {
         var items: [JSONValue] = []

@@ -3,7 +3,7 @@ import BINMessages
 import BINWire
 package import ManagementProtocol
 import Scheduling
-import ServerFacts
+package import ServerFacts
 
 extension Server {
     /// Asks the server for the causes of trouble and for its lists. It is sent no command that it lacks, which would log an error.
@@ -34,7 +34,7 @@ extension Server {
         let unplaced = waiting.isEmpty && !processes.udpEndpoints.isEmpty ? try await waitingBytes(asking: ask) : 0
         result.load = WorkerLoad(
             statistics: try await ask(.workerLoad), of: processes, waiting: waiting, unplaced: unplaced)
-        result.hasTextTables = ManagementRequest.textTables.isAmong(commands)
+        result.process = processes.first
         if statistics.contacts < ManagementClient.casualListLimit, ManagementRequest.connections.isAmong(commands) {
             if listsConnections {
                 result.connections = try await client.remoteEndpoints(
@@ -82,6 +82,16 @@ extension Server {
         return readings.max { $0.free < $1.free }
     }
 
+    /// Returns what the configuration file of the server tells; nil if it cannot be read.
+    package func configuration(within timeout: Duration) async throws(ManagementError)
+        -> (settings: ServerSettings, nodeTable: NodeTableAddress?)?
+    {
+        let commands = try await client.commandNames(within: timeout)
+        let age = ManagementRequest.uptime.isAmong(commands) ? try await client.age(within: timeout) : nil
+        let reading = try await configuration(age: age, commands, within: timeout)
+        return (try? reading.settings.get()).map { ($0, reading.nodeTable) }
+    }
+
     /// Reads the configuration file of the server.
     func configuration(age: Int32?, _ commands: Set<String>, within timeout: Duration) async throws(ManagementError)
         -> ConfigurationFile.Reading
@@ -90,7 +100,7 @@ extension Server {
             request.isAmong(commands) ? try await client.resultIfAny(of: request, within: timeout) : nil
         }
         let (arguments, processes) = (ServerArgumentList(try await ask(.arguments)), try await ask(.processes))
-        let file = ConfigurationFile(of: self, arguments, process: processes?["Processes"]?.array?.first?["PID"]?.int32)
+        let file = ConfigurationFile(of: self, arguments, process: ServerProcesses(processes).first)
         return await file.read(age: age)
     }
 

@@ -9,6 +9,7 @@ enum FileKey: String, SettingKey {
     case own = "self"
     case nodes, release, closed, enabled, priority
     case pingRetries = "ping-retries"
+    case allowDialogSync = "allow-dialog-sync"
     case joinWarning = "join-warning"
     case relays, seed, capabilities, permissions
     case bridgesIn = "bridges-in"
@@ -66,7 +67,11 @@ enum FileKey: String, SettingKey {
         case .priority:
             SettingHelp("the rank of this node as a route for others. The lowest is preferred", default: "50")
         case .pingRetries: SettingHelp("how often other nodes repeat an unanswered PING", default: "3")
-        case .joinWarning: SettingHelp("whether commands warn before they join", default: "`true`")
+        case .allowDialogSync:
+            SettingHelp(
+                "whether commands join although that can delete calls. The agent then joins unless it knows of such calls",
+                default: "`false`")
+        case .joinWarning: SettingHelp("ignored")
         case .relays: SettingHelp("the `id` and `url` of each relay, if there are several")
         case .seed:
             SettingHelp(

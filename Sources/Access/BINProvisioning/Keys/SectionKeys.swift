@@ -5,6 +5,7 @@ enum AgentKey: String, SettingKey {
     case tokenFor = "token-for"
     case keyFile = "key-file"
     case listen, neighbours, row, site, groups, sip
+    case stopUnlinks = "stop-unlinks"
 
     var help: SettingHelp {
         switch self {
@@ -21,6 +22,8 @@ enum AgentKey: String, SettingKey {
             SettingHelp(
                 "the loopback node, such as `9=bin:127.0.0.1:5566`, or `none`", default: "the one that the server lists"
             )
+        case .stopUnlinks:
+            SettingHelp("whether your script runs `agent unlink` before it stops the server", default: "`false`")
         case .site: SettingHelp("the site of this node, for shared values", default: "from `failover`")
         case .groups: SettingHelp("the groups of this node, for shared values")
         case .sip:

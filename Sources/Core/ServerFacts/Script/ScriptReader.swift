@@ -22,14 +22,29 @@ package struct ScriptReader {
     private var hasRoute = false
     /// Whether the next token begins a statement of a route.
     private var isAtStatement = true
+    /// The whole values of the storage keys. They hold passwords, so the settings keep only a part.
+    private var storage: [String: String] = [:]
 
     package static func settings(
         in bytes: [UInt8], at path: String, preprocessor: ScriptPreprocessor = .unknown, files: @escaping Files
-    ) -> ServerSettings {
+    ) -> ServerSettings { contents(of: bytes, at: path, preprocessor: preprocessor, files: files).settings }
+
+    /// Returns the settings, and the table of nodes if the file tells it. The URL of that table includes its login.
+    package static func contents(
+        of bytes: [UInt8], at path: String, preprocessor: ScriptPreprocessor, files: @escaping Files
+    ) -> (settings: ServerSettings, nodeTable: NodeTableAddress?) {
         var reader = ScriptReader(ScriptSource(bytes, at: path, preprocessor: preprocessor, files: files), at: path)
         reader.read()
         if preprocessor == .other { reader.settings.addGap("the server passes \(path) through a preprocessor") }
-        return reader.settings
+        return (reader.settings, reader.nodeTable)
+    }
+
+    private var nodeTable: NodeTableAddress? {
+        let (urlKey, nameKey) = ("clusterer.db_url", "clusterer.db_table")
+        let url = storage[settings.storage(urlKey) == "" ? ServerSettings.defaultDatabase : urlKey]
+        let name = settings.storage(nameKey) == "" ? "clusterer" : storage[nameKey]
+        guard let url, let name else { return nil }
+        return NodeTableAddress(url: url, name: name)
     }
 
     private init(_ source: ScriptSource, at path: String) {
@@ -274,7 +289,8 @@ package struct ScriptReader {
 
     private mutating func add(_ value: String?, to key: String) {
         if ServerSettings.storageKeys.contains(key) {
-            settings.add(ServerSettings.stored(conditions == 0 ? value : nil, for: key), to: key)
+            storage[key] = conditions == 0 ? value : nil
+            settings.add(ServerSettings.stored(storage[key], for: key), to: key)
         } else if key == ServerSettings.usedProfiles {
             if conditions == 0, let value { settings.addIfRoom(value, to: key) }
         } else if conditions > 0 {

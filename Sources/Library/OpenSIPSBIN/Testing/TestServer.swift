@@ -13,6 +13,7 @@ struct TestServer: Sendable {
 
     init(_ own: NodeConfiguration, among all: [NodeConfiguration], release: Release) throws {
         var member = MemberConfiguration(cluster: 1, node: own.node, url: own.url, release: release)
+        member.becomeFullMember()
         member.nodes = all.filter { $0 != own }
         (member.discoversNodes, member.permissions.genericMessages) = (true, true)
         member.timing.pingInterval = .seconds(1)
@@ -22,6 +23,9 @@ struct TestServer: Sendable {
             (capability.isAnnounced, capability.servesSync) = (true, true)
             return capability
         }
+        var mark = CapabilityConfiguration(GuestMark.standIn)
+        mark.isAnnounced = true
+        member.capabilities.append(mark)
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger.logLevel = .critical
         id = own.node

@@ -1,10 +1,11 @@
 import AgentProtocol
 import BINHTTPClient
+import BINSources
 import NIOHTTP1
 import OpenSIPSBIN
 
 extension AgentRoute {
-    static let all = programs + gossip + operations + healing + failover
+    static let all = programs + gossip + operations + joining + healing + failover
 
     private static func text(_ name: String, _ meaning: String) -> Parameter {
         .init(name: name, type: "string", meaning: meaning)
@@ -195,6 +196,28 @@ extension AgentRoute {
     package static let endAlone = Self(
         .DELETE, "/v1/planned/alone/{node}", .planned, "endAlone", "End that order", gives: .json("Order")
     ) { await $0.planned.end(.alone, $1) }
+
+    // MARK: Joining
+
+    private static let joining = [surveyJoining, listNodeTables, notePreparedTable, reloadNodeTable]
+
+    package static let surveyJoining = Self(
+        .GET, JoinSurvey.path, .agents, "surveyJoining", "Whether a new node can make a server delete calls",
+        [number("cluster", "The id of the cluster.")], gives: .json("Object")
+    ) { site, request in await site.withJoining { await $0.survey(request) } }
+    package static let listNodeTables = Self(
+        .GET, "/v1/node-tables", .agents, "listNodeTables", "The state of the loopback node on each host",
+        gives: .json("Object")
+    ) { site, _ in await site.withJoining { await $0.list() } }
+    package static let notePreparedTable = Self(
+        .PUT, "/v1/node-tables/own", .agents, "notePreparedTable",
+        "Note that the table of this server has the loopback node", gives: .text
+    ) { site, _ in await site.withJoining(needsToken: true) { $0.notePrepared() } }
+    package static let reloadNodeTable = Self(
+        .POST, "/v1/node-tables/reload", .agents, "reloadNodeTable",
+        "Let a server read its table of nodes again, which restarts its links",
+        [Parameter(name: "node", type: "integer", meaning: "The server.", isRequired: true)], gives: .json("Object")
+    ) { site, request in await site.withJoining(needsToken: true) { await $0.reload(request) } }
 
     // MARK: Healing
 

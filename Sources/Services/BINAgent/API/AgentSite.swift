@@ -114,6 +114,17 @@ struct AgentSite: Sendable {
         }
     }
 
+    /// - Parameter needsToken: whether to refuse the request if the agent has no token that could protect it.
+    func withJoining(needsToken: Bool = false, _ answer: (JoiningSite) async -> HTTPResponse) async -> HTTPResponse {
+        guard !needsToken || service.token != nil else {
+            return .text(.forbidden, "this order needs an agent with a token; 'opensips-bin agent setup' adds one")
+        }
+        guard case .running(let own, let others) = agent.state.act({ $0 }) else {
+            return .text(.serviceUnavailable, agent.absence)
+        }
+        return await answer(JoiningSite(own: own, others: others))
+    }
+
     func testNotification() async -> HTTPResponse {
         await agent.operations.notifier.test().map { .text(.conflict, $0) } ?? .text(.ok, "ok")
     }

@@ -92,7 +92,11 @@ package struct AgentAssembly: Sendable {
                 idleGuests: Set(planMembers + settings.heal.readers))
 
         // The source tells of each change of the server, from the capture or from the loopback node.
-        let members = LoopbackMembers(settings.rowChoice, tap: healing, prepare: service.prepareMember)
+        let isUnlinked: LoopbackMembers.StopHook = { [service] process in
+            service.settings.agent.stopUnlinks || process.map(service.hasStopHook) == true
+        }
+        let members = LoopbackMembers(
+            settings.rowChoice, tap: healing, isUnlinked: isUnlinked, prepare: service.prepareMember)
         let logs = LogFeed(members, ignoring: settings.node, readers: Set(settings.heal.readers))
         let rows = RowComparer(logs)
         let source = ServerSource(group, cluster: nil, supplement: logs, completing: rows.complete)
@@ -135,8 +139,10 @@ package struct AgentAssembly: Sendable {
         let programs = AgentHost(own, others, source, settings) { agent.gossipNode }
             .clientAPI { agent.operations.settings.current.settings.programs.publishes }
         own.clientAPI.act { $0 = programs }
+        let judge = JoinJudge(own: own, others: others, acceptsUnknown: settings.allowsDialogSync)
         services += [
-            Job { await programs.run() }, Job { try await snapshots.run() },
+            Job { try await members.keepJudging(by: judge) }, Job { await programs.run() },
+            Job { try await snapshots.run() },
             Job {
                 await rows.run(reading: own.syncRequests) { Set(own.doctors.flatMap(\.cluster.disputedCapabilities)) }
             },

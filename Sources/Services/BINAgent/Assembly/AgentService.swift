@@ -36,6 +36,8 @@ package struct AgentService: Sendable {
     package var version = ""
     /// Gives a member of the servers' cluster its certificates and its logger.
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
+    /// Tells whether the service manager runs `agent unlink` before a process of the server stops. It may block.
+    package var hasStopHook: @Sendable (_ process: Int32) -> Bool = { _ in false }
     /// Returns the settings that the files have now, with other ``credentials``.
     package var reread: @Sendable ([String: [UInt8]]) async throws -> AgentService = { _ in
         throw ServiceFailure(description: "the agent has no files")

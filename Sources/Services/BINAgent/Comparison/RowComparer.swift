@@ -133,7 +133,8 @@ final class RowComparer: SourceObserver {
         else { return suspend("the server does not share them", isFinal: true) }
         guard let row = members.rows[cluster] else { return suspend("its agent has no loopback node", isFinal: true) }
         guard let member = members.source(in: cluster), members.isLinked(in: cluster) else {
-            return suspend("its agent has no link to the server")
+            return suspend(
+                "its agent has no link to the server", isFinal: members.obstacle(in: cluster)?.isLasting == true)
         }
         observe(member)
         guard !listing.disabledCapabilities.contains(capability), listing.capabilities[capability] == true else {

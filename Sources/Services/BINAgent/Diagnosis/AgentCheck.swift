@@ -47,10 +47,9 @@ struct AgentCheck {
             steps.key(
                 others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, "\($0)") } }),
             steps.row(
-                of: own.node, own.server?.clusters ?? [:], used: members.rows, beside: picture.findings,
+                of: own.node, own.server?.clusters ?? [:], used: members.rows,
                 binAddress: own.binAddress, release: own.server?.release,
-                hasTextTables: report.examination?.hasTextTables == true,
-                obstacle: { members.obstacle(in: $0)?.description }),
+                obstacle: members.obstacle(in:)),
             steps.tags(
                 tags, servers: [own.node] + peers,
                 hasRow: !members.rows.isEmpty, obstacle: status.failover.obstacle ?? status.failover.doubt ?? unused),

@@ -91,15 +91,16 @@ struct AgentSteps: Sendable {
     ///   - binAddress: the address of the server's BIN socket, if it is known.
     ///   - obstacle: returns why the member in a cluster misses changes.
     func row(
-        of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackNode], beside findings: [Finding],
-        binAddress: IPAddress? = nil, release: Release? = nil, hasTextTables: Bool = false, obstacle: (Int32) -> String?
+        of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackNode],
+        binAddress: IPAddress? = nil, release: Release? = nil, obstacle: (Int32) -> LoopbackObstacle?
     ) -> Step {
         let release = release ?? .newest
         guard row != .none else {
             return Step(name: "row", isActive: false, state: "switched off in the configuration file")
         }
         guard let (cluster, listing) = clusters.filter({ used[$0.key] == nil }).min(by: { $0.key < $1.key }) else {
-            let reason = clusters.keys.sorted().compactMap(obstacle).first
+            let first = clusters.keys.sorted().compactMap(obstacle).first
+            let reason = first?.description
             let rows = Set(used.values.map(\.description)).sorted().listed
             guard let reason else {
                 let state = "a member of its server as \(rows)"
@@ -107,6 +108,11 @@ struct AgentSteps: Sendable {
                     used[id].flatMap { Self.move($0, in: id, listing, release, state) }
                 }
                 return moves.first ?? Step(name: "row", isActive: true, state: state)
+            }
+            if let remedy = first?.remedy {
+                return Step(
+                    name: "row", isActive: false, state: "kept down, because \(reason)", next: [remedy],
+                    cost: "a changed parameter of a server needs its restart, and a changed setting that of the agent")
             }
             let corrections = clusters.sorted { $0.key < $1.key }.compactMap { id, listing in
                 used[id]?.corrected(for: listing, at: binAddress).map {
@@ -123,23 +129,16 @@ struct AgentSteps: Sendable {
                 cost: "commands that join as node \(taken.node) then need another id")
         }
         let lack = "the server has none in cluster \(cluster)"
-        if findings.contains(where: { $0.isOf(.differentData) && $0.place.capability == CapabilityName.dialogs }) {
-            return Step(
-                name: "row", isActive: false, state: lack, next: ["Wait until the servers have the same calls."],
-                cost: "none. At present, the sync that a new node causes would delete the calls that one server lacks")
-        }
         let free = LoopbackNode(
             freeIn: listing, among: clusters, id: used.values.first?.node, taken: [node], beside: binAddress)
         let isEncrypted = free.url.transport == .bins
         var next =
             isEncrypted
             ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
-        var cost =
-            "each server syncs its dialogs once, which deletes those that its donor lacks, and sends one more packet per change. "
-            + "Local processes can speak as this node"
+        var cost = "each server sends one more packet per change. Local processes can speak as this node"
         if !listing.isDynamic {
-            next += LoopbackNode.addition(of: [(cluster, free)], release: release, hasTextTables: hasTextTables)
-            cost = "\(Self.costOfReload). Then \(cost)"
+            next += ["Add the loopback node. Run this once, on any server:", "sudo opensips-bin agent add-node"]
+            cost = "the links restart, and the command repairs the changes of that moment. Then \(cost)"
         } else if clusters.count == 1 {
             next += [
                 "Add this below 'agent:' in the configuration file of each host, and restart each agent:",
@@ -168,8 +167,10 @@ struct AgentSteps: Sendable {
                 "A server that starts with an active sharing tag can then drop all calls. Move the row to the end of the table:",
                 "DELETE FROM clusterer WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
                 row.insertion(in: cluster),
-            ] + LoopbackNode.reload(release: release) + [
-                "If the database sorts the rows by id, give the loopback node an id above those of all servers instead."
+                "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
+                ServerCommand.reloadNodes.line(for: release),
+                "Afterwards, repair the changes of that moment:", "sudo opensips-bin agent add-node",
+                "If the database sorts the rows by id, give the loopback node an id above those of all servers instead.",
             ], cost: costOfReload)
     }
 

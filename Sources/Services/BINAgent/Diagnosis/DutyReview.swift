@@ -124,6 +124,7 @@ struct DutyReview {
             switch obstacle.cause {
             case .noAnswerYet, .noRow, .addressHidden, .awaitsOtherLink, .gap: return nil
             case .failed, .rowRemoved, .rowChanged, .addressNotFound, .unlisted, .disabled, .unlinked: break
+            case .endangersCalls, .endangersStop: return withheldNode(obstacle)
             }
             let fitting = own.server?.clusters[cluster].flatMap { row.corrected(for: $0, at: own.binAddress) }
             let reason = fitting.map { "its server cannot connect to \(row.url), and needs \($0.url)" } ?? "\(obstacle)"
@@ -134,6 +135,13 @@ struct DutyReview {
                 effect: "The agent cannot heal its server, or take a sharing tag from it.", evidence: "\(obstacle)",
                 remedy: "This prints the next step on that host:", commands: [Self.check])
         }
+    }
+
+    private func withheldNode(_ obstacle: LoopbackObstacle) -> DutyFailure {
+        failure(
+            .loopback, .missingLoopbackNode, after: obstacle.isLasting ? Self.shortTime : Self.restartTime,
+            "The agent of \(node) keeps its loopback node down, because \(obstacle).",
+            effect: "The agent cannot heal its server.", evidence: "\(obstacle)", remedy: obstacle.remedy ?? "")
     }
 
     private var healing: [DutyFailure] {

@@ -1,6 +1,7 @@
 import AgentProtocol
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINGossip
 import BINHealing
 import BINManagement
@@ -14,6 +15,7 @@ import BINSources
 import BINTransport
 import BINWire
 import ManagementProtocol
+import NIOHTTP1
 import Scheduling
 import ServiceLifecycle
 
@@ -139,6 +141,20 @@ final class PeerAgents: Sendable {
         do { return .success(try await link.ask(AgentLink.Peer(node: node, url: url), request, within: timeout)) } catch
         {
             return .failure(error)
+        }
+    }
+
+    /// Returns the JSON with which another agent answers a request for one of its paths.
+    func ask(_ method: HTTPMethod, _ target: String, of node: Int32, within timeout: Duration) async -> Result<
+        JSONValue, PeerFailure
+    > {
+        // A request that may wait holds up no other one.
+        let request = AgentMessage.Content.askSite(method: method.rawValue, target: target, type: "", body: [], wait: 1)
+        return await ask(request, of: node, within: timeout).flatMap { answer in
+            guard case .site(200, let body) = answer, let object = try? JSONParser.parse(body) else {
+                return .failure(.refused("its agent has an earlier version"))
+            }
+            return .success(object)
         }
     }
 

@@ -1,6 +1,7 @@
 import AgentProtocol
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINHealing
 import BINManagement
 import BINMember
@@ -12,6 +13,7 @@ import BINSources
 import BINTransport
 import BINWeb
 import BINWire
+import ClusterProtocol
 import LibC
 import ManagementProtocol
 import NIOHTTP1
@@ -30,6 +32,8 @@ final class LocalServer: SourceObserver {
     let logs: LogFeed
     let rows: RowComparer
     let syncRequests = SyncRequests()
+    let witness: JoinWitness
+    let nodeTable = NodeTableKeeper()
     let healing: Healers?
     private let chronicle: Chronicle
     /// The observers of the server's other clusters. The console shows only their findings.
@@ -85,6 +89,7 @@ final class LocalServer: SourceObserver {
         self.node = node
         self.console = console
         self.replica = replica
+        witness = JoinWitness(replica)
         self.logs = logs
         self.rows = rows
         self.healing = healing
@@ -287,6 +292,13 @@ final class LocalServer: SourceObserver {
                 return ClusterHistory.page(of: chronicle, for: target)
             case .askSite(_, let target, _, let body, _) where target.hasPrefix(RowComparer.path):
                 return rows.answer(body, at: target)
+            case .askSite(_, let target, _, _, _) where target.hasPrefix(JoinSurvey.path):
+                guard let cluster = HTTPRequest(.GET, target: target, body: [])?.value("cluster").flatMap({ Int32($0) })
+                else { throw AgentFault.malformed }
+                return .site(status: 200, body: Array(await witness.facts(of: self, in: cluster).json.text.utf8))
+            case .askSite(let method, let target, _, _, _) where target.hasPrefix(AgentRoute.listNodeTables.path):
+                if method == "POST" { try await nodeTable.reload(on: self) }
+                return .site(status: 200, body: Array(try await nodeTable.state(of: self).json.text.utf8))
             case .askSite(let method, let target, let type, let body, _):
                 guard let api = clientAPI.act({ $0 }) else { return .refusal("its agent has just started") }
                 guard var passed = HTTPRequest(HTTPMethod(rawValue: method), target: target, body: body) else {

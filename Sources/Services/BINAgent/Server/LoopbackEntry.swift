@@ -1,25 +1,66 @@
 import BINMessages
+import BINSources
+import ClusterProtocol
 import ManagementProtocol
 
-/// Decides from the listings of a server when its loopback node may come up (GU-9, GU-14).
+/// Decides from the listings of a server, and from verdicts, when its loopback node may come up (GU-9, GU-14, GU-16).
 struct LoopbackEntry {
     /// The time since which the server may be waiting for the first packet of a sync of calls.
     private var unsyncedSince: Duration?
     /// Whether the latest listing has kept the node down for that reason.
     private(set) var awaitsSync = false
+    /// Whether the id is not new to the servers, or is harmless as a new one. This outlasts a time without links.
+    private(set) var isAdmitted = false
+    /// The latest verdict since the id was reachable, with the nodes that were in reach for it.
+    private var judged: (verdict: JoinVerdict, nodes: Set<Int32>, time: Duration)?
+    private var backoff = Self.pauses.lowerBound
+    private var nextSurvey = Duration.zero
+    /// The latest time at which the server was down while the node was admitted.
+    private var downAt: Duration?
 
     /// The default time after which a server gives up a sync. A server that is still unsynced needs the help of the node.
     private static let syncTimeout = Duration.seconds(15)
+    /// The time for which a verdict lets the node come up.
+    private static let verdictLifetime = Duration.seconds(3)
+    private static let pauses = Duration.milliseconds(500)...Duration.seconds(30)
+
+    /// The verdict that keeps the node down; nil if there is none.
+    var objection: JoinVerdict? { judged.flatMap { $0.verdict == .harmless ? nil : $0.verdict } }
 
     mutating func isOpen(_ listing: ClusterListing, to row: LoopbackNode, at now: Duration) -> Bool {
         let hasLink = listing.hasLink(besides: row)
         // A node that is reachable through a peer is not new to the server.
-        let isNew = listing.reactsToNewNodes && listing.peers[row.node]?.isReachable != true
-        let disturbs = hasLink && isNew && listing.capabilities[CapabilityName.dialogs] == false
+        let isNew = listing.peers[row.node]?.isReachable != true
+        if !isNew {
+            judged = nil
+            backoff = Self.pauses.lowerBound
+        }
+        isAdmitted = !isNew || isHarmless(among: listing.nodesInReach, at: now) || isAdmitted && !hasLink
+        let disturbs =
+            hasLink && isNew && listing.reactsToNewNodes && listing.capabilities[CapabilityName.dialogs] == false
         unsyncedSince = disturbs ? unsyncedSince ?? now : nil
         awaitsSync = unsyncedSince.map { now - $0 < Self.syncTimeout } ?? false
-        return hasLink && !awaitsSync
+        return hasLink && isAdmitted && !awaitsSync
     }
+
+    private func isHarmless(among nodes: Set<Int32>, at now: Duration) -> Bool {
+        guard let judged, judged.verdict == .harmless else { return false }
+        return now - judged.time < Self.verdictLifetime && nodes.isSubset(of: judged.nodes)
+    }
+
+    func needsVerdict(at now: Duration) -> Bool { !isAdmitted && now >= nextSurvey }
+
+    /// - Parameter cost: the time that the survey has taken. Surveys take at most a twentieth of the time.
+    mutating func note(_ verdict: JoinVerdict, among nodes: Set<Int32>, cost: Duration, at now: Duration) {
+        judged = (verdict, nodes, now)
+        nextSurvey = now + max(backoff, cost * 19)
+        backoff = verdict == .harmless ? Self.pauses.lowerBound : min(backoff * 1.5, Self.pauses.upperBound)
+    }
+
+    mutating func noteServerDown(at now: Duration) { if isAdmitted { downAt = now } }
+
+    /// Returns whether the node was up before a restart of the server within the last minute.
+    func returnsAfterRestart(at now: Duration) -> Bool { downAt.map { now - $0 < .seconds(60) } ?? false }
 }
 
 extension ClusterListing {

@@ -19,6 +19,8 @@ final class LoopbackMembers: SourceObserver {
     typealias Kind = ClusterRecord.Kind
     /// Gives a member its certificates and its logger.
     typealias Preparation = @Sendable (inout ClusterNode.Configuration) throws -> Void
+    /// Tells whether something runs `agent unlink` before a process of the server stops. It may block.
+    typealias StopHook = @Sendable (_ process: Int32?) -> Bool
 
     /// The connection to the healing of an agent.
     protocol Tap: Sendable {
@@ -47,16 +49,22 @@ final class LoopbackMembers: SourceObserver {
 
     private struct State {
         var server: Server?
+        var stop: StopGuard
         /// The result of the latest count of contacts, for a member that joins before the next one.
         var size = SyncSize()
         var seats: [Int32: Membership] = [:]
         var log = ChangeLog(run: .random(in: .min ... .max))
         /// The time until which the log has readers. Agents that capture the traffic do not read it.
         var logIsReadUntil = Duration.zero
+
+        var stopObstacle: String? {
+            server.flatMap { stop.obstacle(beside: Array($0.clusters.values), release: $0.release) }
+        }
     }
 
     private let choice: LoopbackNode.Choice
     private let prepare: Preparation
+    private let isUnlinked: StopHook
     let tap: (any Tap)?
     /// The changes of contacts and calls that the traffic has yet to show.
     let ownChanges = SharedValue(OwnChanges())
@@ -64,7 +72,9 @@ final class LoopbackMembers: SourceObserver {
     let logReaders = Subscribers()
     /// Learn of each gap of a member. One that lasts is repeated ten times a second.
     let linkChanges = Subscribers()
-    private let state = SharedValue(State())
+    /// Learn when a member needs a verdict.
+    let verdictNeeds = Subscribers()
+    private let state: SharedValue<State>
     private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
     private let start = TimePoint.now
 
@@ -74,7 +84,12 @@ final class LoopbackMembers: SourceObserver {
 
     private static let retryPause = Duration.seconds(2)
 
-    init(_ choice: LoopbackNode.Choice, tap: (any Tap)? = nil, prepare: @escaping Preparation) {
+    init(
+        _ choice: LoopbackNode.Choice, tap: (any Tap)? = nil, isUnlinked: @escaping StopHook,
+        prepare: @escaping Preparation
+    ) {
+        state = SharedValue(State(stop: StopGuard(isUnlinked: isUnlinked(nil))))
+        self.isUnlinked = isUnlinked
         self.choice = choice
         self.tap = tap
         self.prepare = prepare
@@ -120,6 +135,11 @@ final class LoopbackMembers: SourceObserver {
         guard row == seat.row else { return .rowChanged(seat.row) }
         guard seat.member != nil else { return listing.hasLink(besides: row) ? .addressNotFound : .addressHidden }
         guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
+        let (hazard, hasLooked) = state.act { ($0.stopObstacle, $0.stop.hasLooked) }
+        if let hazard {
+            return hasLooked ? .endangersStop(hazard) : .gap("the agent has not read the settings of its server")
+        }
+        if let verdict = seat.entry.objection, listing.hasLink(besides: row) { return .endangersCalls(verdict) }
         guard let own = listing.peers[row.node] else { return .unlisted(row) }
         guard own.isEnabled else { return .disabled(row) }
         if own.link == .up { return .gap(gap.reason) }
@@ -127,6 +147,9 @@ final class LoopbackMembers: SourceObserver {
         return seat.entry.awaitsSync
             ? .gap("the agent joins only after the server has synced its calls") : .unlinked(row)
     }
+
+    /// Why a link could make the server hang when it stops; nil if it cannot.
+    var stopObstacle: String? { state.act { $0.stopObstacle } }
 
     /// Why the log lacks changes at present; nil if it is complete.
     var obstacle: LoopbackObstacle? {
@@ -148,6 +171,7 @@ final class LoopbackMembers: SourceObserver {
         guard let (cluster, seat) = seat(sharing: kind), seat.failure == nil else { return .list }
         if kind == .contact, let reason = seat.member?.source.syncObstacle { return .wait(ClusterGap(reason)) }
         if canSync(kind) { return .sync }
+        if obstacle(in: cluster)?.isLasting == true { return .list }
         let delaysHealing = kind == .contact && tap != nil && state.act { $0.size.hasLongList }
         let listDelay = delaysHealing ? Self.listDelay.long : Self.listDelay.short
         guard uptime - (seat.settledAt[kind] ?? .zero) < listDelay else { return .list }
@@ -190,7 +214,19 @@ final class LoopbackMembers: SourceObserver {
             }
             answers.continuation.yield(server)
         case .sockets(let sockets): for seat in state.act({ $0.seats }).values { seat.peerStarts.note(sockets) }
-        case .silent: state.act { for cluster in $0.seats.keys { $0.seats[cluster]?.settledAt = settled } }
+        case .examined(_, let examination):
+            let isUnlinked = isUnlinked(examination.process)
+            state.act { state in
+                let clusters = state.server.map { Array($0.clusters.values) } ?? []
+                state.stop.note(examination, of: clusters, isUnlinked: isUnlinked)
+            }
+        case .silent(_, let error):
+            state.act { state in
+                for cluster in state.seats.keys {
+                    state.seats[cluster]?.settledAt = settled
+                    if error.isDown { state.seats[cluster]?.entry.noteServerDown(at: uptime) }
+                }
+            }
         default: break
         }
     }
@@ -213,15 +249,8 @@ final class LoopbackMembers: SourceObserver {
                         continue
                     }
                     let listing = server.clusters[cluster] ?? ClusterListing()
-                    let others = listing.peers.keys.filter { listing.reactsToNewNodes && $0 != seat.row.node }
-                    await source.node.note(otherServers: others.sorted())
                     seat.peerStarts.note(listing, beside: seat.row)
-                    if choice.row(in: listing) != seat.row {
-                        await source.node.setComesUp(false)
-                    } else if state.act({ $0.seats[cluster]?.entry.isOpen(listing, to: seat.row, at: uptime) }) == true
-                    {
-                        await source.node.setComesUp(true)
-                    }
+                    await admit(to: cluster)
                     if let id = server.id {
                         if let release = server.release { await source.node.note(release: release, of: id) }
                         await source.node.noteListing(
@@ -229,6 +258,44 @@ final class LoopbackMembers: SourceObserver {
                             synced: listing.capabilities.filter(\.value).map { WireName($0.key) })
                     }
                 }
+            }
+        }
+    }
+
+    /// Lets the member of a cluster come up or go down, by the latest listing and the latest verdict.
+    private func admit(to cluster: Int32) async {
+        let (listing, hazard) = state.act { ($0.server?.clusters[cluster] ?? ClusterListing(), $0.stopObstacle) }
+        guard let row = rows[cluster], let node = member(in: cluster)?.node else { return }
+        let (isOpen, entry) = state.act { state in
+            let isOpen = state.seats[cluster]?.entry.isOpen(listing, to: row, at: uptime) == true
+            return (isOpen, state.seats[cluster]?.entry ?? LoopbackEntry())
+        }
+        let isBarred = hazard != nil || choice.row(in: listing) != row
+        // A notice of routes makes the id reachable, too.
+        let sendsNotices = listing.reactsToNewNodes && entry.isAdmitted && hazard == nil
+        await node.note(otherServers: listing.peers.keys.filter { sendsNotices && $0 != row.node }.sorted())
+        if isBarred || entry.objection != nil {
+            await node.setComesUp(false)
+        } else if isOpen {
+            await node.setComesUp(true)
+        }
+        if !isBarred, entry.needsVerdict(at: uptime) { verdictNeeds.ring() }
+    }
+
+    /// Gets a verdict for each member that needs one, until the task is cancelled.
+    func keepJudging(by judge: JoinJudge) async throws {
+        let alarm = Alarm()
+        verdictNeeds.add(alarm)
+        while true {
+            try await alarm.wait()
+            for (cluster, seat) in state.act({ $0.seats }) where seat.entry.needsVerdict(at: uptime) {
+                let begin = uptime
+                let returns = seat.entry.returnsAfterRestart(at: begin)
+                guard let (verdict, nodes) = await judge.verdictForLoopbackNode(in: cluster, returns: returns) else {
+                    continue
+                }
+                state.act { $0.seats[cluster]?.entry.note(verdict, among: nodes, cost: uptime - begin, at: uptime) }
+                await admit(to: cluster)
             }
         }
     }
@@ -274,7 +341,8 @@ final class LoopbackMembers: SourceObserver {
                 seat.failure == nil, seat.member?.source === source
             else { return }
             let isListed = server?.clusters[cluster].flatMap(choice.row(in:)) == seat.row
-            if isListed, tap.comesUpAlone(in: cluster) { await source.node.setComesUp(true) }
+            let isHarmless = seat.entry.isAdmitted && state.act { $0.stopObstacle == nil }
+            if isListed, isHarmless, tap.comesUpAlone(in: cluster) { await source.node.setComesUp(true) }
         }
     }
 

@@ -10,7 +10,8 @@ struct AgentCommand: AsyncParsableCommand {
         commandName: "agent",
         abstract: "Watch the cluster from beside one server, with a page, an API and metrics.",
         subcommands: [
-            AgentRunCommand.self, AgentSetupCommand.self, AgentCheckCommand.self, AgentValidateCommand.self,
+            AgentRunCommand.self, AgentSetupCommand.self, AgentAddNodeCommand.self, AgentCheckCommand.self,
+            AgentValidateCommand.self,
             AgentReloadCommand.self, AgentKeysCommand.self, AgentNotifyCommand.self, AgentReportCommand.self,
             AgentRepairsCommand.self, AgentResumeCommand.self, AgentForgetCommand.self, AgentFenceCommand.self,
             AgentUnlinkCommand.self,
@@ -28,13 +29,14 @@ struct AgentRunCommand: AsyncParsableCommand {
 
             Finds the server of this machine, or waits for it. Serves a page at http://127.0.0.1:5580, with /openapi.json, \
             /metrics and /healthz. 'opensips-bin status' prints the same. Reading the traffic needs root, or CAP_NET_RAW. \
-            The agent changes nothing, unless it is told to heal, to move tags, or to let programs publish.
+            The agent writes no records, unless it is told to heal, to move tags, or to let programs publish.
 
             With the same key on all hosts, the agents find each other by the servers' lists of nodes, at UDP and TCP port \
             5581. Each then shows all servers, searches their phones and calls, and reports those that differ.
 
             If the servers list one node at bin:127.0.0.1:PORT, or bin:[::1]:PORT with IPv6, each agent joins its own server as \
-            that node. It then needs neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
+            that node. It then needs neither the traffic nor lists. A new node makes servers sync their dialogs, so the node \
+            stays down until the agents know that this deletes no call. 'opensips-bin agent check' prints the next step.
 
             The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'programs', 'notify', \
             'tags' and 'failover':

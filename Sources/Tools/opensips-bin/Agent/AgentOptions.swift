@@ -7,6 +7,7 @@ import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
+import BINSources
 import BINStore
 import BINWeb
 import BINWire
@@ -46,6 +47,13 @@ struct AgentOptions: ParsableArguments {
             contacts; otherwise the default is none. With all, a call that has ended meanwhile is billed until its timeout.
             """)
     var restore: RestoreScope?
+
+    @Flag(
+        help: """
+            State that your script runs 'agent unlink' before it stops the server. Beside a server of 4.0 that could hang, the \
+            loopback node needs this, or the hook of the package.
+            """)
+    var stopUnlinks = false
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -98,6 +106,9 @@ struct AgentOptions: ParsableArguments {
     /// - Parameter credentials: the keys and the token that count unless the settings name their files.
     func runningService(_ record: inout RunRecord, credentials: [String: [UInt8]]) throws -> AgentService {
         var service = try service(&record)
+        if stopUnlinks { service.settings.agent.stopUnlinks = true }
+        if MemberConfiguration.environmentAllowsDialogSync { service.settings.allowsDialogSync = true }
+        service.hasStopHook = Installation.hasStopHook
         if heal { service.settings.heal.mode = .on }
         if let restore {
             guard service.settings.heal.mode != .off else { throw ValidationError("--restore needs --heal") }

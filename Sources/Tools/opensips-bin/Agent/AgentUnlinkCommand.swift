@@ -14,7 +14,9 @@ struct AgentUnlinkCommand: AsyncParsableCommand {
             sudo opensips-bin agent unlink
 
             The package runs this before each stop of opensips.service. OpenSIPS 4.0 can hang when it stops with two links. \
-            Beside such a server, the loopback node ends its link, and stays down until the server or the agent restarts.
+            Beside such a server, the loopback node ends its link, and stays down until the server or the agent restarts. \
+            If your own script runs this, state that as 'stop-unlinks: true' below 'agent:'. Otherwise the node stays down \
+            beside a server that keeps dialogs in SQL, shares a profile with values, or shares pua.
 
             Exit status: 0 the server may stop, 1 the link may remain, 2 wrong usage.
             """)

@@ -16,6 +16,23 @@ enum Installation {
     /// The same for a command that looks for the agent.
     static var agentRuntimeFolder: String { ownRuntimeFolder ?? "/run/opensips-bin" }
 
+    /// Returns whether a process belongs to `opensips.service`, whose stop the unit of the hook precedes.
+    static func hasService(_ process: Int32) -> Bool {
+        // A service may not see the processes of others in /proc, but it can read their groups.
+        ["", "/unified", "/systemd"].contains { hierarchy in
+            let file = WholeFile("/sys/fs/cgroup\(hierarchy)/system.slice/opensips.service/cgroup.procs")
+            let lines = (try? file.contents(upTo: 1 << 20))?.split(separator: UInt8(ascii: "\n")) ?? []
+            return lines.contains { $0.elementsEqual("\(process)".utf8) }
+        }
+    }
+
+    /// Returns whether systemd runs `agent unlink` before a process stops.
+    @Sendable static func hasStopHook(_ process: Int32) -> Bool {
+        // systemd keeps this link while a unit is active. The link leads to no file.
+        var status = stat()
+        return lstat("/run/systemd/units/invocation:opensips-bin.unlink.service", &status) == 0 && hasService(process)
+    }
+
     /// Returns the keys and the token in a folder, by name. A blank file counts as missing, because the unit passes one instead.
     static func credentials(in folder: String) throws -> [String: [UInt8]] {
         var found: [String: [UInt8]] = [:]

@@ -53,7 +53,7 @@ struct BriefSession {
     }
 
     /// Returns the configuration of a harmless member, which connects only to `target`, or to all nodes if `target` is nil.
-    func configuration(knowing target: Int32? = nil) throws -> ClusterNode.Configuration {
+    func configuration(knowing target: Int32? = nil) async throws -> ClusterNode.Configuration {
         var member = try membership.guest(of: membership.provisioning())
         member.nodes.removeAll { skipped.contains($0.node) }
         if let target {
@@ -61,7 +61,7 @@ struct BriefSession {
             member.nodes.removeAll { $0.node != target }
         }
         member.becomeHarmless()
-        var configuration = try membership.configuration(member)
+        var configuration = try await membership.configuration(member)
         configuration.waitsForSilentNodes = waitsForSilentNodes
         return configuration
     }

@@ -20,8 +20,9 @@ struct JoinCommand: Joining {
             accept new nodes: those without a database, and all before 3.2. Other servers need a row for this node in their \
             database.
 
-            Each node that comes up makes servers with a backup sharing tag sync their dialogs. On a busy cluster that loses \
-            calls, unless cluster_auto_sync of the module dialog is 0. doctor, contacts and others can look without joining.
+            Each node that comes up makes servers with a backup sharing tag sync their dialogs. That can delete \
+            calls without a tag, unless cluster_auto_sync of the module dialog is 0. So commands first ask the agent of this \
+            machine, or the servers of --mi. Unless that shows no harm, or no server shares dialogs, they need --allow-dialog-sync. doctor, contacts and others can look without joining.
 
             By default the command only observes. --sync fetches all data of a capability first. --serve also keeps the data \
             in memory and sends them to nodes that ask; servers get contacts only if none of them has any. After a gap it \
@@ -40,7 +41,7 @@ struct JoinCommand: Joining {
                 - {id: 2, url: "bin:10.0.0.2:5555"}
 
             Other keys are mi (addresses as for --mi; commands that only look then ask these instead of joining), \
-            join-warning (false, also in OPENSIPS_BIN_JOIN_WARNING), release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
+            allow-dialog-sync (true, also in OPENSIPS_BIN_ALLOW_DIALOG_SYNC), release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
             as the options; flags, dialog-flags, dialog-hash-size and sockets (see help mirror); for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
             (each a name, or name, announce, serve, sync, donors, own-site-only, and for 2.2 silence-limit in seconds); tags \
             (each a name, or name and active); bridges-in, bridges-out; permissions (commands, remove-nodes, yield-tags, \
@@ -51,7 +52,7 @@ struct JoinCommand: Joining {
             sync_failed and sync_served with capability; tag; message; current; stale and refused with reason; or packet, with a packet as \
             inspect --json prints it.
 
-            Exit status: 0 ended by a signal, 1 cannot listen on the address or the id is in use, 2 wrong usage.
+            Exit status: 0 ended by a signal, 1 cannot listen on the address, the id is in use, or joining can delete calls, 2 wrong usage.
             """)
 
     @OptionGroup var membership: MembershipArguments
@@ -121,7 +122,7 @@ struct JoinCommand: Joining {
             isJSON: json, interpreter: try selection.interpreter(for: member.release),
             filter: noPackets ? nil : try selection.filter,
             hep: try hep?.open())
-        var configuration = try membership.configuration(member)
+        var configuration = try await membership.configuration(member)
         configuration.compression = compress ? .deflate : nil
         configuration.runCommand = { printer.show(EventReport(command: $0, $1, from: $2)) }
         let runner = membership.log.runner(at: gossip.http)

@@ -60,6 +60,7 @@ extension Joining {
         (membership.cluster, membership.id) = (cluster, own)
         membership.release = membership.release ?? (self is JoinCommand ? file.release ?? server.release : nil)
         membership.listen = (file.url ?? peers[own]?.url)?.description
+        membership.management = servers.mi
         if Self.joinStyle != .alongside || servers.local { (servers.mi, servers.local) = ([], false) }
         try membership.validate()
         try validate()

@@ -61,6 +61,11 @@ struct MembershipArguments: ParsableArguments {
     @Option(help: "The maximum pause between attempts to reach a node that is down, in seconds (default: 60).")
     var retry: Int?
 
+    @Flag(help: JoinCheck.help) var allowDialogSync = false
+
+    /// The values of `--mi`, which the check before joining asks.
+    var management: [String] = []
+
     @OptionGroup(title: "TLS") var certificates: TLSArguments
 
     @OptionGroup var log: LogArguments
@@ -172,8 +177,11 @@ struct MembershipArguments: ParsableArguments {
         try certificates.completed(by: cluster, in: path)
     }
 
-    func configuration(_ member: MemberConfiguration) throws -> ClusterNode.Configuration {
-        JoinWarning.print(try provisioning())
+    func configuration(_ member: MemberConfiguration) async throws -> ClusterNode.Configuration {
+        var member = member
+        let check = JoinCheck(
+            path: path, interfaces: try ServerArguments.interfaces(management), isAllowed: allowDialogSync)
+        try await check.apply(to: &member, provisioning())
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger = log.quietLogger
         configuration.reportObstacle = { Terminal.complain("\($0)") }

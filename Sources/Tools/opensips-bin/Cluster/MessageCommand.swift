@@ -44,7 +44,7 @@ struct MessageSendCommand: Joining, JoinsBriefly {
         let target = try session.target()
         let timeout = Duration.seconds(session.timeout)
         let (message, wait) = (Array(message.utf8), wait)
-        var configuration = try session.configuration(knowing: target)
+        var configuration = try await session.configuration(knowing: target)
         configuration.member.permissions.genericMessages = true
         let reply = try await session.run(configuration, reaching: target) { node -> [UInt8]? in
             if wait { return try await node.request(message, of: target, within: timeout) }

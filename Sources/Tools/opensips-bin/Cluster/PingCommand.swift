@@ -35,7 +35,7 @@ struct PingCommand: Joining, JoinsBriefly {
     func run() async throws {
         let target = try session.target()
         let timeout = Duration.seconds(session.timeout)
-        let configuration = try session.configuration(knowing: target)
+        let configuration = try await session.configuration(knowing: target)
         let missing = try await interruptible {
             try await ClusterSession(configuration).run { node in
                 do throws(SessionError) {

@@ -157,7 +157,7 @@ struct TagActivateCommand: Joining, JoinsBriefly {
     func run() async throws {
         let name = WireName(tag)
         let target = try session.target()
-        var observer = try session.configuration()
+        var observer = try await session.configuration()
         observer.member.permissions.yieldsTags = true
         let configuration = observer
         let newHolder: Int32?

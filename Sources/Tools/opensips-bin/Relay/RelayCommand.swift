@@ -38,7 +38,7 @@ struct RelayRunCommand: Joining {
             With --http, /relay has the current status as JSON, and /metrics has bin_relay_ready: 1 if the next server can \
             be replaced. /healthz answers 503 while the relay may have missed changes.
 
-            Exit status: 0 ended by a signal, 1 cannot listen on the address or the id is in use, 2 wrong usage.
+            Exit status: 0 ended by a signal, 1 cannot listen on the address, the id is in use, or joining can delete calls, 2 wrong usage.
             """)
 
     @OptionGroup var membership: MembershipArguments
@@ -71,8 +71,8 @@ struct RelayRunCommand: Joining {
         member.nodes += relays
         let runner = membership.log.runner(at: http)
         let names = flags.map { $0.split(separator: ",").map(String.init) } ?? cluster.branchFlags
-        let relay = try RelayNode(
-            try membership.configuration(member), flags: names, relays: Set(relays.map(\.node)),
+        let relay = try await RelayNode(
+            membership.configuration(member), flags: names, relays: Set(relays.map(\.node)),
             detectsReleases: detectsReleases)
         let printer = EventPrinter(isJSON: json)
         let node = try await membership.part(of: relay.node, printer, runner.metrics)

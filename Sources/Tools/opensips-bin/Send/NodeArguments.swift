@@ -28,6 +28,8 @@ struct NodeArguments: ParsableArguments {
     @Option(help: "With --as-member: the maximum number of unconfirmed packets.")
     var window = 200
 
+    @Flag(help: JoinCheck.help) var allowDialogSync = false
+
     /// The former name of `--id`.
     @Option(name: .customLong("node-id"), help: .hidden)
     private var formerID: Int32?

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINFormats
 import BINNode
+import BINProvisioning
 import BINTransport
 import BINWire
 import NIOCore
@@ -88,7 +89,12 @@ struct TargetArguments: ParsableArguments {
         if acknowledged, configuration.member != nil {
             throw ValidationError("--acknowledged cannot be combined with --as-member, which has its own confirmations")
         }
-        if configuration.member != nil { JoinWarning.print() }
+        if var member = configuration.member {
+            let path = ClusterFile.standard
+            let file = path.flatMap { try? ProvisioningFile(path: $0).read(cluster: 1, node: nil, release: nil) }
+            try await JoinCheck(path: path, isAllowed: nodes.allowDialogSync).apply(to: &member, file)
+            configuration.member = member
+        }
         configuration.protectsServers = !unchecked
         configuration.window = nodes.window
         configuration.answerTimeout = .seconds(timeout)

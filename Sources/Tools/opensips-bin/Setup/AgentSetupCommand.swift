@@ -14,8 +14,8 @@ struct AgentSetupCommand: AsyncParsableCommand {
             sudo opensips-bin agent setup
             sudo opensips-bin agent setup --tag vip --address 10.0.0.100/24 --witness-ip 10.0.0.3
 
-            Run it on one host first. It then prints the command for the others, and the SQL that adds the agents to the cluster. \
-            It shows its plan before it changes anything, and asks. Without a terminal, it changes nothing unless it gets --yes.
+            Run it on one host first. It then prints the command for the others. \
+            It shows what the servers need, and its plan, before it changes anything, and asks. Without a terminal, it changes nothing unless it gets --yes.
 
             It keeps the settings that the file has, so it can be repeated. Healing begins in the mode 'report', which writes \
             nothing. With --tag or --address, the agents move a sharing tag. Two servers then need a third host as a witness.
@@ -77,6 +77,10 @@ struct AgentSetupCommand: AsyncParsableCommand {
         let survey = try await SetupSurvey(self)
         let plan = try await SetupPlan(self, survey)
         Terminal.write("\(survey.heading.printable)\n\n")
+        let requirements = await survey.requirements { process in
+            plan.stopUnlinks || plan.startsService && process.map(Installation.hasService) == true
+        }
+        for paragraph in requirements { Terminal.write("\(paragraph.printable)\n\n") }
         if !plan.isEmpty {
             Terminal.write("The plan:\n" + plan.lines.map { "  \($0.printable)\n" }.joined() + "\n")
             try confirm()

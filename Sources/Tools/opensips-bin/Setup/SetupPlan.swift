@@ -16,6 +16,8 @@ struct SetupPlan {
     let keyPath: String
     /// Whether the packaged service uses the configuration file.
     let startsService: Bool
+    /// Whether the file states that a script unlinks the loopback node.
+    let stopUnlinks: Bool
     /// Nil unless the service needs a server.
     let access: ServiceAccess?
 
@@ -32,6 +34,7 @@ struct SetupPlan {
             try ConfigurationText(WholeFile(path).exists ? WholeFile(path).contents(upTo: 1 << 20) : [])
         }
         let former = try text.settings
+        stopUnlinks = former.agent.stopUnlinks
         keyPath = ClusterFile.resolve(former.agent.keyFile ?? Installation.keys, from: path)
         startsService = isPackaged && WholeFile("/run/systemd/system").exists
         var setup = survey.setup

@@ -3,8 +3,10 @@ import BINFormats
 import BINManagement
 import BINMessages
 import BINProvisioning
+import BINSources
 import BINTransport
 import BINWire
+import ClusterProtocol
 import ManagementProtocol
 import NIOCore
 
@@ -97,17 +99,9 @@ struct SetupSurvey {
         listing.peers.filter { $1.isEnabled && $0 != listing.loopbackRow?.node }
     }
 
-    private var missingRows: [(cluster: Int32, listing: ClusterListing, row: LoopbackNode)] {
-        guard let server, var clusters = self.server?.clusters else { return [] }
-        var id = clusters.values.compactMap(\.loopbackRow?.node).min()
-        return server.clusters.sorted { $0.key < $1.key }.filter { $1.loopbackRow == nil }.map { cluster, listing in
-            let taken = Set([server.id, setup.witness?.id].compactMap(\.self))
-            let row = LoopbackNode(freeIn: listing, among: clusters, id: id, taken: taken, beside: nil)
-            // The next cluster needs another port.
-            clusters[cluster]?.peers[row.node] = .init(url: row.url, link: .down, isEnabled: true, isReachable: false)
-            id = row.node
-            return (cluster, listing, row)
-        }
+    private var missingRows: [(cluster: Int32, row: LoopbackNode)] {
+        let taken = Set([server?.id, setup.witness?.id].compactMap(\.self))
+        return LoopbackNode.missing(in: server?.clusters ?? [:], taken: taken, beside: nil)
     }
 
     // MARK: The tag
@@ -177,6 +171,28 @@ struct SetupSurvey {
             "Found \(server.name) of cluster \(clusters): OpenSIPS \(server.release.map { "\($0) " } ?? "")at \(server.client)."
     }
 
+    /// Returns what the servers need before the loopback node can come up, one paragraph each.
+    /// - Parameter isUnlinked: tells whether something will run `agent unlink` before a process of the server stops.
+    func requirements(isUnlinked: (Int32?) -> Bool) async -> [String] {
+        guard let server, let id = server.id else { return [] }
+        var own: [JoinFacts] = []
+        for listing in server.clusters.values {
+            var facts = JoinFacts(of: id, listing, release: server.release, examination?.settings)
+            if facts.maySync { facts.calls = await JoinFacts.Calls(listedBy: server, in: ServerGroup()) }
+            own.append(facts)
+        }
+        let state = JoinVerdict(own).objection.map { "At present, \($0)." } ?? "This server is ready for that."
+        var paragraphs = [
+            "A new node can make servers sync their dialogs, and delete calls. So the agents keep their loopback node down "
+                + "until that is harmless. On each server that shares dialogs, \(JoinVerdict.remedy). \(state)"
+        ]
+        let hazard = StopTraffic(server.clusters.values, examination?.settings).hazard(in: server.release)
+        if let hazard, !isUnlinked(examination?.process) {
+            paragraphs.append("The node will stay down, because \(hazard). To change that, \(StopTraffic.remedy).")
+        }
+        return paragraphs
+    }
+
     private var commandForOthers: String {
         func word(_ text: String) -> String {
             text.wholeMatch(of: /[A-Za-z0-9._:\/=,-]+/) != nil ? text : "'\(text.replacing("'", with: "'\\''"))'"
@@ -212,17 +228,12 @@ struct SetupSurvey {
                     + "    modparam(\"clusterer\", \"sharing_tag\", \"\(tag.name)/\(tag.cluster)=backup\")")
         }
         let rows = setup.row == nil ? missingRows : []
-        if rows.contains(where: \.listing.isDynamic) {
+        if rows.contains(where: { server?.clusters[$0.cluster]?.isDynamic == true }) {
             let lines = rows.map { "\n    \($0.row.parameter(in: $0.cluster))" }.joined()
             steps.append(
                 "When all agents run, add this to the script of each server, and restart them one by one:\(lines)")
         } else if !rows.isEmpty {
-            let lines = LoopbackNode.addition(
-                of: rows.map { ($0.cluster, $0.row) }, release: server?.release ?? .newest,
-                hasTextTables: examination?.hasTextTables == true)
-            steps.append(
-                AgentCheckCommand.paragraph(
-                    ["Wait until all agents run, and 'opensips-bin status' shows no difference of calls."] + lines))
+            steps.append("When all agents run, add the loopback node:\n    sudo opensips-bin agent add-node")
         }
         return steps + [
             "'opensips-bin agent check' shows what is still missing, and 'opensips-bin doctor' explains a faulty status."

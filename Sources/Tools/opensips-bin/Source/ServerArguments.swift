@@ -32,17 +32,18 @@ struct ServerArguments: ParsableArguments {
 
     var isRequested: Bool { local || !mi.isEmpty }
 
-    private var named: [ServerGroup.Interface] {
-        get throws {
-            try mi.map { text in
-                let id = text.firstIndex(of: "=").flatMap { Int32(text[..<$0]) }
-                guard id ?? 1 > 0 else { throw ValidationError("--mi: node ids are 1 or more") }
-                let address = id == nil ? text : String(text.drop { $0 != "=" }.dropFirst())
-                do {
-                    return (id, ManagementClient(try ManagementAddress(parsing: Self.expanded(address))))
-                } catch {
-                    throw ValidationError("--mi: \(error)")
-                }
+    private var named: [ServerGroup.Interface] { get throws { try Self.interfaces(mi) } }
+
+    /// Parses the values of `--mi`.
+    static func interfaces(_ texts: [String]) throws -> [ServerGroup.Interface] {
+        try texts.map { text in
+            let id = text.firstIndex(of: "=").flatMap { Int32(text[..<$0]) }
+            guard id ?? 1 > 0 else { throw ValidationError("--mi: node ids are 1 or more") }
+            let address = id == nil ? text : String(text.drop { $0 != "=" }.dropFirst())
+            do {
+                return (id, ManagementClient(try ManagementAddress(parsing: expanded(address))))
+            } catch {
+                throw ValidationError("--mi: \(error)")
             }
         }
     }

@@ -53,6 +53,8 @@ struct SourceChoice: Sendable {
         _ files: [String], hasStore: Bool = false, _ servers: ServerArguments, _ membership: MembershipArguments,
         for purpose: Purpose, timeout: Int? = nil
     ) throws {
+        var membership = membership
+        if !servers.mi.isEmpty { membership.management = servers.mi }
         (self.files, self.servers, self.membership, self.purpose) = (files, servers, membership, purpose)
         self.timeout = timeout
         let combines =
@@ -219,7 +221,8 @@ struct SourceChoice: Sendable {
         }
         var options = MemberSource.Options()
         (options.served, options.duties) = (mirror.follower, [.settings])
-        let source = try MemberSource(membership.configuration(mirrorMember()), options) { configuration, handlers in
+        let source = try await MemberSource(membership.configuration(mirrorMember()), options) {
+            configuration, handlers in
             try ClusterNode(
                 configuration,
                 handlers: taps ? handlers.map { PrintedHandler(handler: $0, printer: printer) } : handlers)
@@ -264,11 +267,11 @@ struct SourceChoice: Sendable {
                 try group.requireIDs()
                 options.poll = ServerPoll(group)
             }
-            return try MemberSource(diagnosing: membership.configuration(member), options)
+            return try await MemberSource(diagnosing: membership.configuration(member), options)
         case .stream, .mirror:
             guard file.nodes.contains(where: \.isEnabled) else { throw ValidationError(MembershipArguments.missing) }
             options.timeout = .seconds(30)
-            return try MemberSource(membership.configuration(membership.follower(of: file)), options)
+            return try await MemberSource(membership.configuration(membership.follower(of: file)), options)
         case .records(let kind):
             let first = try session.target()
             // Each node broadcasts its own counters.
@@ -278,7 +281,7 @@ struct SourceChoice: Sendable {
         case .topology: options.kinds = []
         }
         (options.isBrief, options.timeout) = (true, .seconds(session.timeout))
-        return try MemberSource(session.configuration(knowing: target), options)
+        return try await MemberSource(session.configuration(knowing: target), options)
     }
 
     private func mirrorMember() throws -> MemberConfiguration {

@@ -18,7 +18,6 @@ struct PacketSenders: CapabilityHandler {
     func run(from server: BINEndpoint, to url: BINEndpoint, release: Release) async throws {
         var member = MemberConfiguration(cluster: 1, node: 10, url: url, release: release)
         member.nodes = [NodeConfiguration(node: 1, url: server)]
-        member.becomeHarmless()
         try await ClusterNode(ClusterNode.Configuration(member: member), handlers: [self]).run()
     }
 }

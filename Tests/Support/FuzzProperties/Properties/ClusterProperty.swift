@@ -62,6 +62,7 @@ private struct FuzzedMember {
     init(_ release: UInt8, _ flags: UInt8) throws(Violation) {
         var configuration = MemberConfiguration(
             cluster: 1, node: 1, url: Self.url(1), release: releases[Int(release) % releases.count])
+        configuration.becomeFullMember()
         configuration.nodes = (2...5).map { NodeConfiguration(node: $0, url: Self.url($0)) }
         configuration.limits.nodes = Self.nodeLimit
         configuration.limits.tags = 4
@@ -77,6 +78,9 @@ private struct FuzzedMember {
         served.syncsAtStart = flags & 16 != 0
         configuration.takesPings = release & 128 == 0
         configuration.comesUp = release & 96 != 96
+        if release & 96 == 64 {
+            configuration.joinCondition = JoinCondition(doubt: "nothing was asked", consent: "none")
+        }
         var received = CapabilityConfiguration(Self.received)
         received.isAnnounced = !configuration.takesPings && release & 16 != 0
         received.servesSync = received.isAnnounced

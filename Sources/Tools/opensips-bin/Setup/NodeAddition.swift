@@ -1,0 +1,164 @@
+import BINAgent
+import BINCapture
+import BINFormats
+import BINHTTPClient
+import BINSources
+import BINWire
+import ClusterProtocol
+import ManagementProtocol
+import NIOHTTP1
+
+/// The steps of `agent add-node` that the agents carry out.
+struct NodeAddition {
+    let agent: AgentCall
+
+    /// The time in which links come up by themselves after a reload, and that for all loopback nodes.
+    private static let patience = (links: Duration.seconds(12), nodes: Duration.seconds(90))
+    /// The number of reloads that may free stuck links, and of rounds of repairs.
+    private static let attempts = 4
+
+    /// Returns the hosts, the own one first, and whether the agents show the servers as equal.
+    private func hosts() async throws -> (all: [NodeTableState], areEqual: Bool) {
+        let answer = try await agent.object(.listNodeTables, within: .seconds(30))
+        return ((answer["hosts"]?.array ?? []).compactMap(NodeTableState.init(json:)), answer["equal"] == .bool(true))
+    }
+
+    /// Returns the hosts. Throws an error unless the node can come up on all of them without harm.
+    func checkedHosts(in clusters: [Int32]) async throws -> [NodeTableState] {
+        let hosts = try await hosts().all
+        for host in hosts {
+            guard host.heals else {
+                throw CommandFailure(
+                    "nothing is changed, because the agent of node \(host.node) needs 'heal: report' or 'heal: on'")
+            }
+            if let hazard = host.hazard {
+                throw CommandFailure(
+                    "nothing is changed, because on node \(host.node), \(hazard); \(StopTraffic.remedy)")
+            }
+        }
+        // A reload makes the servers sync their dialogs as a new node does.
+        for cluster in hosts.reloadOrder.isEmpty ? [] : clusters {
+            let answer = try await agent.object(.surveyJoining, [("cluster", "\(cluster)")], within: .seconds(70))
+            guard let survey = JoinSurvey(json: answer) else {
+                throw CommandFailure("the answer of the agent cannot be read")
+            }
+            if let objection = JoinVerdict(survey.servers).objection {
+                throw CommandFailure("nothing is changed, because \(objection); \(JoinVerdict.remedy)")
+            }
+        }
+        return hosts
+    }
+
+    func requirePreparedTables() async throws {
+        let nodes = try await hosts().all.unprepared.map(String.init)
+        guard !nodes.isEmpty else { return }
+        throw CommandFailure(
+            "nothing is reloaded yet, because the row may be missing in the table of node \(nodes.listed): "
+                + "run 'sudo opensips-bin agent add-node' there")
+    }
+
+    /// Reloads the tables, waits for all links, and makes the servers equal.
+    func complete() async throws {
+        let before = try await hosts()
+        let since = before.areEqual ? CaptureTime.now.secondsSinceEpoch : nil
+        for node in before.all.reloadOrder {
+            try await reload(node)
+            guard try await hosts().all.first(where: { $0.node == node })?.hasRow == true else {
+                throw CommandFailure(
+                    "the table of node \(node) lacks the row; add it, and run this again, which also repairs what the reload has lost"
+                )
+            }
+            try await awaitLinks(among: before.all.map(\.node))
+        }
+        try await awaitLinks(among: before.all.map(\.node))
+        try await awaitNodes()
+        try await equalise(since: since)
+    }
+
+    private func reload(_ node: Int32) async throws {
+        _ = try await agent.answer(.reloadNodeTable, [("node", "\(node)")], within: .seconds(30))
+        Terminal.write("Node \(node) has reloaded its table.\n")
+        // The peers restart their own links a moment later.
+        try await Task.sleep(for: .seconds(2))
+    }
+
+    /// Returns the first host with a fault that outlasts a time; nil as soon as none has it.
+    private func host(stayingFor time: Duration, _ isFaulty: (NodeTableState) -> Bool) async throws -> NodeTableState? {
+        let end = ContinuousClock.now + time
+        while let host = try await hosts().all.first(where: isFaulty) {
+            guard .now < end else { return host }
+            try await Task.sleep(for: .milliseconds(500))
+        }
+        return nil
+    }
+
+    /// A link can stay in the state Probe (CL-90). Another reload restarts it.
+    private func awaitLinks(among servers: [Int32]) async throws {
+        for attempt in 1...Self.attempts {
+            let stuck = try await host(stayingFor: Self.patience.links) {
+                $0.unlinked.contains(where: servers.contains)
+            }
+            guard let stuck else { return }
+            guard attempt < Self.attempts else {
+                throw CommandFailure(
+                    "node \(stuck.node) lacks a link; follow 'opensips-bin doctor', and run this again")
+            }
+            try await reload(stuck.node)
+        }
+    }
+
+    private func awaitNodes() async throws {
+        if let host = try await host(stayingFor: Self.patience.nodes, { $0.obstacle != nil }) {
+            throw CommandFailure(
+                "the loopback node of node \(host.node) is down, because \(host.obstacle ?? ""); fix that, and run this again"
+            )
+        }
+        Terminal.write("All loopback nodes are up.\n")
+    }
+
+    private func equalise(since: UInt64?) async throws {
+        var written = 0
+        for _ in 0..<Self.attempts {
+            let count = try await repairCount(since: since)
+            guard count > 0 else {
+                try await awaitEquality()
+                return Terminal.write(
+                    "The servers are equal\(written > 0 ? ", after \(written.counted("repair"))" : "").\n")
+            }
+            written += count
+            try await Task.sleep(for: .milliseconds(2000 + min(count, 600_000) / 2))
+        }
+        throw CommandFailure("the servers still differ; 'opensips-bin agent repairs' on each host says why")
+    }
+
+    /// A plan leaves out the records about which no server can decide, so the comparison of the agents has the last word.
+    private func awaitEquality() async throws {
+        let end = ContinuousClock.now + Self.patience.nodes
+        while try await !hosts().areEqual {
+            guard .now < end else {
+                throw CommandFailure(
+                    "the nodes are up, but the servers are not shown to be equal; 'opensips-bin doctor' says why")
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Orders the repairs, and returns their number. Waits for agents that still read their servers.
+    private func repairCount(since: UInt64?) async throws -> Int {
+        let query = [("node", "serving"), ("since", since.map { "\($0)" }), ("apply", "true")]
+        let end = ContinuousClock.now + Self.patience.nodes
+        while true {
+            var doubt: String
+            do {
+                let plan = try await agent.object(.planRepairs, query, within: .seconds(600))
+                let omission = plan["notChecked"]?.array?.first?.string
+                guard let omission else { return Int(plan["count"]?.int32 ?? 0) }
+                doubt = omission
+            } catch let refusal as AgentCall.Refusal where refusal.status == .conflict {
+                doubt = refusal.description
+            }
+            guard .now < end else { throw CommandFailure("the servers cannot be compared: \(doubt)") }
+            try await Task.sleep(for: .seconds(2))
+        }
+    }
+}
