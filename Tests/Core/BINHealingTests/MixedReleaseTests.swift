@@ -26,6 +26,19 @@ import Testing
         #expect(pair.repairs.map(\.reason) == [.translated, .translated])
     }
 
+    @Test(arguments: [(Release(4, 0, 1), "flag#2#1|"), (Release(4, 0, 4), "flag#3#1|")])
+    func `a server gets a Boolean variable in a form that it reads`(release: Release, form: String) throws {
+        var call = ModelCall("call")
+        call.variables = ["flag": "1"]
+        var sender = ModelServer(1, release: Release(4, 0, 4))
+        let sent = try #require(sender.invite(call).first).replacing("flag#1#".utf8, with: "flag#3#".utf8)
+        let format = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 2)))
+        let version = try #require(format.version(in: sent))
+        let written = try #require(format.packet(storingDialog: version, overwrites: false, by: .names))
+        #expect(format.isRead(version) == release.hasBooleanVariables)
+        #expect(written.contains(form.utf8))
+    }
+
     @Test func `a contact with flags waits until the old server has named their order`() throws {
         var pair = Pair(second: ModelServer.oldRelease)
         pair.register(flagged("alice"), at: 0)

@@ -272,6 +272,14 @@ import Testing
         #expect(pair.phones[1 - origin] == ["bob c 1", "carol c 1"])
     }
 
+    @Test func `the saved periods of disabled links keep their meaning`() throws {
+        let specimen = "2:1000:5000 2:9000:9000 3:0:70"
+        let links = try #require(DisabledLinks(text: specimen))
+        #expect(links.periods == [2: [1000...5000, 9000...9000], 3: [0...70]])
+        #expect(links.text == specimen)
+        #expect(["2:5:1", "2:1", "x:1:2"].allSatisfy { DisabledLinks(text: $0) == nil })
+    }
+
     // MARK: A copy displaces no phone
 
     @Test(arguments: [ServerTraits.Registrar.plain, .limited, .unknown], [true, false])

@@ -241,7 +241,11 @@ extension AgentRoute {
         .POST, "/v1/repairs/plan", .healing, "planRepairs",
         "List or write the repairs that make all servers equal to one",
         [
-            Parameter(name: "node", type: "integer", meaning: "The server that is right.", isRequired: true),
+            Parameter(
+                name: "node", type: "string",
+                meaning: "The id of the server that is right, or 'serving' for the one that serves each record.",
+                isRequired: true),
+            number("since", "With 'serving': a Unix time at which the servers were equal."),
             text("kind", "contact, dialog or gateway."), flag("apply", "Write the repairs."),
         ] + subject, body: .json("Object"), gives: .json("Object")
     ) { site, request in await site.withHealers { try await $0.plan(request) } }

@@ -8,8 +8,8 @@ extension DiagnosticRule {
         "passing-difference", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended on \
-            another server while that had the sharing tag, and the present owner keeps it until it expires. Or the probes of a \
-            gateway fail on some nodes only.
+            another server, and a server that serves keeps it until it expires. Or the probes of a gateway fail on some \
+            nodes only.
 
             A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until \
             that answers its probes.
