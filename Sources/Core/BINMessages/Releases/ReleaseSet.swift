@@ -1,9 +1,13 @@
 /// A set of releases, such as those that share a layout or those that a node may run.
 public struct ReleaseSet: Hashable, Sendable {
+    /// Three words of ``bits``, and then ``namedPatch``. Each described packet copies sets, so they fill one vector.
+    private var words = SIMD4<UInt64>()
+
     /// One bit per release, in the order of ``Release/known``.
-    private var bits = SIMD4<UInt64>()
+    private var bits: SIMD4<UInt64> { words & SIMD4(.max, .max, .max, 0) }
+
     /// The patch number of a set that was made of one release, which may be later than the known ones. Only texts show it.
-    private var namedPatch: UInt8 = 0
+    private var namedPatch: UInt8 { UInt8(truncatingIfNeeded: words[3]) }
 
     public init() {}
 
@@ -14,7 +18,7 @@ public struct ReleaseSet: Hashable, Sendable {
     /// Creates a set of one release. A point release newer than the last known one counts as that one, but keeps its name.
     public init(_ release: Release) {
         if let index = release.index { insert(index..<index + 1) }
-        namedPatch = release.patch
+        words[3] = UInt64(release.patch)
     }
 
     public static func == (left: ReleaseSet, right: ReleaseSet) -> Bool { left.bits == right.bits }
@@ -28,15 +32,15 @@ public struct ReleaseSet: Hashable, Sendable {
     }()
 
     private mutating func insert(_ indexes: Range<Int>) {
-        for word in 0..<4 {
+        for word in 0..<3 {
             let first = max(0, indexes.lowerBound - 64 * word)
             let end = max(0, indexes.upperBound - 64 * word)
             // Shifts by 64 or more yield 0.
-            bits[word] |= (UInt64.max << first) & ~(UInt64.max << end)
+            words[word] |= (UInt64.max << first) & ~(UInt64.max << end)
         }
     }
 
-    private func contains(index: Int) -> Bool { bits[index / 64] >> UInt64(index % 64) & 1 == 1 }
+    private func contains(index: Int) -> Bool { words[index / 64] >> UInt64(index % 64) & 1 == 1 }
 
     public var isEmpty: Bool { bits == .zero }
 
@@ -48,14 +52,13 @@ public struct ReleaseSet: Hashable, Sendable {
 
     public func intersection(_ other: ReleaseSet) -> ReleaseSet {
         var result = self
-        result.bits &= other.bits
+        result.words &= other.words | SIMD4(0, 0, 0, .max)
         return result
     }
 
     public func union(_ other: ReleaseSet) -> ReleaseSet {
         var result = self
-        result.bits |= other.bits
-        result.namedPatch = 0
+        result.words = bits | other.bits
         return result
     }
 
