@@ -77,7 +77,9 @@ import Testing
         for kind in ["aorInserted", "aorDeleted", "contactInserted", "contactUpdated", "contactDeleted"] {
             #expect(kinds[kind]?.count == 15, "\(kind) \(kinds[kind]?.count ?? 0)")
         }
-        for kind in ["contactSyncBegan", "aorSynced", "contactSynced", "contactSyncEnded"] {
+        // The servers of 4.0.4 had no contacts to sync.
+        #expect(kinds["contactSyncBegan"]?.count == 13 && kinds["contactSyncEnded"]?.count == 13)
+        for kind in ["aorSynced", "contactSynced"] {
             #expect(kinds[kind]?.count == 12, "\(kind) \(kinds[kind]?.count ?? 0)")
         }
         #expect(kinds["profileCounts"]?.count == 14, "\(kinds["profileCounts"]?.count ?? 0)")
