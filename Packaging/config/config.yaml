@@ -19,6 +19,7 @@ cluster: 1
 # services run at the same time, give each its own, such as OPTIONS="--id 11 --listen bin:10.0.0.10:5556" in /etc/default.
 #id: 10
 #listen: bin:10.0.0.10:5555
+#allow-dialog-sync: true            # join although servers may then delete calls; safe with cluster_auto_sync 0
 
 # The release of the servers. Mirror and relay detect it.
 #release: 4.0

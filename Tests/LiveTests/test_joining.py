@@ -48,4 +48,5 @@ def test_calls_without_a_tag_keep_the_loopback_node_down(cluster):
     cluster.start_agents()
     assert not happens(lambda: any(server.link(ROW) == "Up" for server in cluster.servers), 15)
     assert "no sharing tag" in str(steps(1))
-    assert "no sharing tag" in cluster.look("ping", *named(1), *joining(MEMBER), status=1)
+    for options in ([], ["--config", cluster.directory / "agent2.yaml"]):
+        assert "no sharing tag" in cluster.look("ping", *named(1), *joining(MEMBER), *options, status=1)

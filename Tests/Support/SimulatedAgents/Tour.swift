@@ -53,6 +53,8 @@ package final class Tour: Sendable {
         agents.act { $0 = started }
         try await site.register("alice", at: 1)
         try await site.register("bob", at: 2)
+        // A call without a tag would keep the loopback nodes down.
+        try await Task.wait(for: .seconds(8))
         try await site.call("call-1", at: 3)
         try await site.expectAgreement()
     }

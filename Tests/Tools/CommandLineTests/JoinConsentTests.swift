@@ -5,6 +5,7 @@ import BINWire
 import ClusterProtocol
 import Foundation
 import LibC
+import Logging
 import ManagementProtocol
 import OpenSIPSBIN
 import TestSupport

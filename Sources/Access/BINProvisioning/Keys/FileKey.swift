@@ -68,9 +68,7 @@ enum FileKey: String, SettingKey {
             SettingHelp("the rank of this node as a route for others. The lowest is preferred", default: "50")
         case .pingRetries: SettingHelp("how often other nodes repeat an unanswered PING", default: "3")
         case .allowDialogSync:
-            SettingHelp(
-                "whether commands join although that can delete calls. The agent then joins unless it knows of such calls",
-                default: "`false`")
+            SettingHelp("whether nodes may join without evidence that it is harmless", default: "`false`")
         case .joinWarning: SettingHelp("ignored")
         case .relays: SettingHelp("the `id` and `url` of each relay, if there are several")
         case .seed:

@@ -23,7 +23,7 @@ enum AgentKey: String, SettingKey {
                 "the loopback node, such as `9=bin:127.0.0.1:5566`, or `none`", default: "the one that the server lists"
             )
         case .stopUnlinks:
-            SettingHelp("whether your script runs `agent unlink` before it stops the server", default: "`false`")
+            SettingHelp("whether the server's stop script runs `agent unlink`", default: "`false`")
         case .site: SettingHelp("the site of this node, for shared values", default: "from `failover`")
         case .groups: SettingHelp("the groups of this node, for shared values")
         case .sip:

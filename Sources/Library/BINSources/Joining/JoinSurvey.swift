@@ -46,7 +46,8 @@ package struct JoinSurvey: Sendable {
         for node in member.nodes where node.isEnabled {
             guard let url = urls[node.node] else {
                 // A server does not list itself.
-                guard judged.contains(node.node), await LocalTraffic.isOwn(node.url.host) else { return nil }
+                let isOwn = await LocalTraffic.isOwn(node.url.host)
+                guard judged.contains(node.node), isOwn || node.url.isLoopback else { return nil }
                 isSameCluster = true
                 continue
             }
