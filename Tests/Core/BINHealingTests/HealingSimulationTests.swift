@@ -34,6 +34,11 @@ import Testing
         #expect(HealingScenario(seed: seed).run().failures == [])
     }
 
+    /// In these histories, a late packet brings the former contact of a phone to the server at which it has registered since.
+    @Test(arguments: [86, 171] as [UInt64]) func `a late packet leaves no phone with two contacts`(seed: UInt64) {
+        #expect(HealingScenario(seed: seed).run().changed.worse == 0)
+    }
+
     /// In these histories, a phone leaves or a gateway is switched off while an agent copies its former state to a serving server.
     @Test(arguments: [7153, 12245, 16585, 18380, 19595] as [UInt64])
     func `a copy that comes too late costs no live record`(seed: UInt64) {

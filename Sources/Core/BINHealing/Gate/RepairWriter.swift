@@ -52,7 +52,7 @@ struct RepairWriter: Sendable {
             }
             return []
         case .write(let justification, let proposal):
-            guard let writes = guarded(proposal, as: id, item, present, ledger.ids, evidence, &agenda),
+            guard let writes = guarded(proposal, on: entry.key, item, present, ledger.ids, evidence, &agenda),
                 spendsBudget(on: entry, as: id, item, ledger, evidence, &agenda.queue)
             else { return [] }
             if evidence.settings.writes || proposal.exception == .order {
@@ -67,17 +67,18 @@ struct RepairWriter: Sendable {
 
     /// Returns the writes that pass the guard; nil if the record is held back.
     private func guarded(
-        _ proposal: Proposal, as id: RecordID, _ item: RepairQueue.Item, _ present: Present, _ ids: RecordIDs,
+        _ proposal: Proposal, on key: RecordVersion.Key, _ item: RepairQueue.Item, _ present: Present, _ ids: RecordIDs,
         _ evidence: Evidence, _ agenda: inout Agenda
     ) -> [GuardedWrite]? {
+        let id = ids.id(of: key)
         var holdings = exchange(&agenda.holdings, with: Holdings())
         let sources = WriteGuard.Sources(
             answer: { [answers = agenda.inquiry.answers] in answers[$0] },
             ownRecords: {
                 holdings.records(around: $0, as: ids.id(of: $0), since: proposal.time.upperBound, evidence.clock)
             })
-        let verdict = WriteGuard(present: present, format: evidence.packets, sources: sources).verdict(
-            onAtLeastTheStoreOf: proposal)
+        let verdict = WriteGuard(present: present, format: evidence.packets, sources: sources)
+            .verdict(on: proposal, orOnlyOn: key)
         agenda.holdings = holdings
         switch verdict {
         case .pass(let writes): return writes

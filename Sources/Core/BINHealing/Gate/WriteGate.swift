@@ -48,9 +48,7 @@ struct WriteGate {
     private func propose(_ parts: [Proposal.Part], _ justification: Justification, as exception: Proposal.Exception?)
         -> Verdict
     {
-        let own = parts.filter { $0.source.key == parts.first?.source.key }
-        var proposal = Proposal(parts: own, origin: entry.origin, time: entry.time...entry.latestTime)
-        proposal.twins = parts.filter { $0.source.key != parts.first?.source.key }
+        var proposal = Proposal(parts: parts, origin: entry.origin, time: entry.time...entry.latestTime)
         proposal.holder = justification.holder
         proposal.exception = exception
         return .write(justification, proposal)

@@ -27,16 +27,15 @@ struct Proposal {
     /// A further node that is known to have had the state.
     var holder: Int32?
     var exception: Exception?
-    /// The deletes of the contacts that a stored one replaces. If the witness still has these, the store may pass alone.
-    var twins: [Part] = []
 }
 
 extension WriteGuard {
-    /// Returns the verdict on a proposal with the deletes of its twins, or else without them.
-    func verdict(onAtLeastTheStoreOf proposal: Proposal) -> Verdict {
-        var whole = proposal
-        whole.parts += proposal.twins
-        let first = verdict(on: whole)
-        return first == .refuse(.contradicted) && !proposal.twins.isEmpty ? verdict(on: proposal) : first
+    /// Returns the verdict on a proposal. If a witness denies that one contact replaces the other, the write of a record may pass alone.
+    func verdict(on proposal: Proposal, orOnlyOn key: RecordVersion.Key) -> Verdict {
+        var single = proposal
+        single.parts.removeAll { $0.source.key != key }
+        let first = verdict(on: proposal)
+        let hasTwins = (1..<max(proposal.parts.count, 1)).contains(single.parts.count)
+        return first == .refuse(.contradicted) && hasTwins ? verdict(on: single) : first
     }
 }

@@ -32,26 +32,46 @@ struct ContactPolicy: RecordPolicy {
             let packet = midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
             return Proposal.Part(source: gone.version, packets: [packet ?? []])
         }
-        guard entry.state == .live else { return [removal(of: entry)] }
+        func store(_ live: LedgerEntry, replaces: Bool = false) -> Proposal.Part {
+            let flags = evidence.flagOrder ?? []
+            let packet = packets.packet(storingContact: live.version, by: match, flags: flags, replaces: replaces)
+            return Proposal.Part(source: live.version, packets: [packet ?? []])
+        }
+        guard entry.state == .live else {
+            return successors(of: entry, cause, ledger, evidence).map { store($0) } + [removal(of: entry)]
+        }
         // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
         let replaces = cause.removesFirst && midRegistrar != nil
         if replaces, cause.isDoubled { return [removal(of: entry, isLast: false)] }
-        let flags = evidence.flagOrder ?? []
-        let store = packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces)
         let former = cause.removesFirst && !replaces ? [removal(of: entry)] : []
         // A later packet of a server would change only one of two twins.
-        let twins = match == .names ? displaced(by: entry, ledger, evidence).map { removal(of: $0) } : []
-        return former + [Proposal.Part(source: entry.version, packets: [store ?? []])] + twins
+        let twins = match == .names ? displaced(by: entry, cause, ledger, evidence).map { removal(of: $0) } : []
+        return former + [store(entry, replaces: replaces)] + twins
+    }
+
+    /// Returns the later registration that has replaced a contact, because the write of both takes nothing away.
+    ///
+    /// The delete alone needs the word of its origin, to which a late packet can have brought the contact back.
+    private func successors(of entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> [LedgerEntry]
+    {
+        let needsSuccessor = !entry.version.isRemoval && !entry.isOrdered && (cause.isShown || entry.origin == evidence.node)
+        return (needsSuccessor ? ledger.twins(of: entry.version) : []).filter {
+            $0.state == .live && $0.overruledAt >= entry.time && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+        }
     }
 
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.
-    private func displaced(by entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> [LedgerEntry] {
+    private func displaced(by entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> [LedgerEntry]
+    {
         let isUnlogged = entry.isFound || entry.slack > 0 || entry.time < evidence.gaps.latest
         let mayReplace = isUnlogged && evidence.traits.keepsTwins == false
         guard !entry.isOrdered, entry.overruledAt > 0 || mayReplace else { return [] }
-        return ledger.twins(of: entry.version).filter {
-            !$0.isAbsent && ($0.state != .removed || $0.isMissing)
-                && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+        return ledger.twins(of: entry.version).filter { twin in
+            let mayBeKept = !twin.isAbsent && (twin.state != .removed || twin.isMissing)
+            let mayHaveComeLate = cause.reason == .repeated && twin.state == .removed && !twin.version.isRemoval
+            return (mayBeKept || mayHaveComeLate) && !twin.version.hasExpired(at: evidence.clock.unixSeconds)
         }
     }
 
@@ -82,7 +102,7 @@ struct ContactPolicy: RecordPolicy {
             evidence.traits.keepsTwins == nil && entry.version.matching != .keeps && entry.isAbsent
             && twins.contains { $0.state != .removed && !$0.isAbsent }
         // No log tells the order of the displaced contacts, so their own times must.
-        let isUnclear = displaced(by: entry, ledger, evidence).contains { twin in
+        let isUnclear = displaced(by: entry, cause, ledger, evidence).contains { twin in
             // A phone that has refreshed the twin since then still uses it, whatever the clocks of the servers say.
             let isRefreshed = !entry.isFound && !twin.isFound && twin.time > entry.latestTime
             return twin.state != .removed && (isRefreshed || twin.version.modified >= entry.version.modified)
