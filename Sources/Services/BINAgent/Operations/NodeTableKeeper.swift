@@ -1,6 +1,7 @@
 import AgentProtocol
 import BINManagement
 import BINMember
+import BINMessages
 import BINWire
 import ManagementProtocol
 import ServerFacts
@@ -34,6 +35,7 @@ final class NodeTableKeeper: Sendable {
             settings?.storage("clusterer.db_table", default: "clusterer").map { "\(database)/\($0)" }
         }
         state.serves = clusters.values.contains { !$0.activeTags.isEmpty }
+        state.awaitsCalls = clusters.values.contains { $0.capabilities[CapabilityName.dialogs] == false }
         state.heals = own.healing != nil
         let peers = clusters.values.flatMap(\.peers).filter { $1.isEnabled && $1.link != .up && !guests.contains($0) }
         state.unlinked = Set(peers.map(\.key)).sorted()

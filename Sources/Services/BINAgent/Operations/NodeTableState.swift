@@ -14,6 +14,8 @@ package struct NodeTableState: Equatable, Sendable {
     /// Whether the server has an active sharing tag.
     package var serves = false
     package var heals = false
+    /// Whether the server has asked for a sync of its dialogs that has not ended.
+    package var awaitsCalls = false
     /// The enabled peers to which the server has no direct link.
     package var unlinked: [Int32] = []
     /// Why the loopback node has no link, as a phrase after "because"; nil if it has one.
@@ -28,7 +30,7 @@ package struct NodeTableState: Equatable, Sendable {
         return [
             "node": .of(node), "row": .bool(hasRow), "prepared": .bool(isPrepared), "database": text(database),
             "serves": .bool(serves), "heals": .bool(heals), "unlinked": .array(unlinked.map { .of($0) }),
-            "obstacle": text(obstacle), "hazard": text(hazard),
+            "awaitsCalls": .bool(awaitsCalls), "obstacle": text(obstacle), "hazard": text(hazard),
         ]
     }
 
@@ -40,6 +42,7 @@ package struct NodeTableState: Equatable, Sendable {
         database = object["database"]?.string
         serves = object["serves"] == .bool(true)
         heals = object["heals"] == .bool(true)
+        awaitsCalls = object["awaitsCalls"] == .bool(true)
         unlinked = (object["unlinked"]?.array ?? []).prefix(256).compactMap(\.int32)
         obstacle = object["obstacle"]?.string?.printable
         hazard = object["hazard"]?.string?.printable

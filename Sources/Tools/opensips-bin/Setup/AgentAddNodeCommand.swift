@@ -31,11 +31,11 @@ struct AgentAddNodeCommand: AsyncParsableCommand {
     var rowsAdded = false
 
     func run() async throws {
-        let addition = NodeAddition(agent: try agent.client())
         let settings = try agent.settings()
         let group = try await ServerGroup(settings.management.prefix(1).map { (nil, ManagementClient($0)) })
         try group.requireAll()
-        let hosts = try await addition.checkedHosts(in: group.clusters(only: nil))
+        let addition = try NodeAddition(agent: agent.client(), clusters: group.clusters(only: nil))
+        let hosts = try await addition.checkedHosts()
         guard let own = hosts.first, let server = group.servers.first(where: { $0.id == own.node }) else {
             throw CommandFailure("the agent does not belong to the server of this host; name that as 'mi' in its file")
         }

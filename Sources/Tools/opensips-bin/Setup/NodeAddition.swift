@@ -11,9 +11,12 @@ import NIOHTTP1
 /// The steps of `agent add-node` that the agents carry out.
 struct NodeAddition {
     let agent: AgentCall
+    /// The clusters of the own server.
+    let clusters: [Int32]
 
-    /// The time in which links come up by themselves after a reload, and that for all loopback nodes.
-    private static let patience = (links: Duration.seconds(12), nodes: Duration.seconds(90))
+    /// The time in which links and syncs recover from a reload, and that for all loopback nodes. A server gives a sync up
+    /// after 15 seconds, and asks for no other one before.
+    private static let patience = (links: Duration.seconds(18), nodes: Duration.seconds(90))
     /// The number of reloads that may free stuck links, and of rounds of repairs.
     private static let attempts = 4
 
@@ -24,7 +27,7 @@ struct NodeAddition {
     }
 
     /// Returns the hosts. Throws an error unless the node can come up on all of them without harm.
-    func checkedHosts(in clusters: [Int32]) async throws -> [NodeTableState] {
+    func checkedHosts() async throws -> [NodeTableState] {
         let hosts = try await hosts().all
         for host in hosts {
             guard host.heals else {
@@ -36,17 +39,21 @@ struct NodeAddition {
                     "nothing is changed, because on node \(host.node), \(hazard); \(StopTraffic.remedy)")
             }
         }
-        // A reload makes the servers sync their dialogs as a new node does.
-        for cluster in hosts.reloadOrder.isEmpty ? [] : clusters {
+        if !hosts.reloadOrder.isEmpty { try await requireHarmlessReload() }
+        return hosts
+    }
+
+    /// A reload makes the servers sync their dialogs as a new node does.
+    private func requireHarmlessReload() async throws {
+        for cluster in clusters {
             let answer = try await agent.object(.surveyJoining, [("cluster", "\(cluster)")], within: .seconds(70))
             guard let survey = JoinSurvey(json: answer) else {
                 throw CommandFailure("the answer of the agent cannot be read")
             }
             if let objection = JoinVerdict(survey.servers).objection {
-                throw CommandFailure("nothing is changed, because \(objection); \(JoinVerdict.remedy)")
+                throw CommandFailure("no table may be reloaded, because \(objection); \(JoinVerdict.remedy)")
             }
         }
-        return hosts
     }
 
     func requirePreparedTables() async throws {
@@ -60,6 +67,7 @@ struct NodeAddition {
     /// Reloads the tables, waits for all links, and makes the servers equal.
     func complete() async throws {
         let before = try await hosts()
+        let servers = before.all.map(\.node)
         let since = before.areEqual ? CaptureTime.now.secondsSinceEpoch : nil
         for node in before.all.reloadOrder {
             try await reload(node)
@@ -68,14 +76,17 @@ struct NodeAddition {
                     "the table of node \(node) lacks the row; add it, and run this again, which also repairs what the reload has lost"
                 )
             }
-            try await awaitLinks(among: before.all.map(\.node))
+            // The new node causes a sync, which the next reload would cut off. A node that stays down is reported later.
+            _ = try await host(stayingFor: Self.patience.links) { $0.node == node && $0.obstacle != nil }
+            try await settle(servers)
         }
-        try await awaitLinks(among: before.all.map(\.node))
+        try await settle(servers)
         try await awaitNodes()
         try await equalise(since: since)
     }
 
     private func reload(_ node: Int32) async throws {
+        try await requireHarmlessReload()
         _ = try await agent.answer(.reloadNodeTable, [("node", "\(node)")], within: .seconds(30))
         Terminal.write("Node \(node) has reloaded its table.\n")
         // The peers restart their own links a moment later.
@@ -92,16 +103,17 @@ struct NodeAddition {
         return nil
     }
 
-    /// A link can stay in the state Probe (CL-90). Another reload restarts it.
-    private func awaitLinks(among servers: [Int32]) async throws {
+    /// Waits for all links and syncs. A link can stay in the state Probe (CL-90), and a server does not repeat a lost
+    /// request for a sync (CL-50). Another reload ends both.
+    private func settle(_ servers: [Int32]) async throws {
         for attempt in 1...Self.attempts {
             let stuck = try await host(stayingFor: Self.patience.links) {
-                $0.unlinked.contains(where: servers.contains)
+                $0.awaitsCalls || $0.unlinked.contains(where: servers.contains)
             }
             guard let stuck else { return }
             guard attempt < Self.attempts else {
                 throw CommandFailure(
-                    "node \(stuck.node) lacks a link; follow 'opensips-bin doctor', and run this again")
+                    "node \(stuck.node) lacks a link or a sync; follow 'opensips-bin doctor', and run this again")
             }
             try await reload(stuck.node)
         }
