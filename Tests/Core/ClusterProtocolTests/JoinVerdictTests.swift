@@ -71,7 +71,8 @@ import Testing
         try simulation.add(guest(8, knows: [9]))
         try simulation.add(guest(9, knows: [8]))
         simulation.run(for: .seconds(2))
-        #expect(simulation.members[8]?.isLinkedBack(9) == true && simulation.members[9]?.isLinkedBack(8) == true)
+        #expect(simulation.events[8]?.contains(.nodeUp(9)) == true)
+        #expect(simulation.events[9]?.contains(.nodeUp(8)) == true)
     }
 
     @Test func `a node takes no work from servers unless its program says so`() {

@@ -166,12 +166,15 @@ final class SimulatedServer: Sendable {
         }
     }
 
-    /// Returns a page of the calls, with only their states and their variables.
+    /// Returns a page of the calls, with the fields that identify them, and their variables.
     private func tagsOfCalls(_ page: JSONValue) -> JSONValue? {
         guard let index = page["index"]?.integer, let count = page["counter"]?.integer else { return nil }
         let calls = state.act { $0.records.dialogs }.dropFirst(Int(index)).prefix(Int(count)).map { call -> JSONValue in
             let values = call.variables.map { JSONValue.object([($0, .string($1))]) }
-            return ["state": 4, "callid": .string(call.callID), "context": ["values": .array(values)]]
+            return [
+                "ID": .string("\(call.number)"), "state": 4, "callid": .string(call.callID), "caller_tag": "a",
+                "CALLEES": [["callee_tag": "b"]], "context": ["values": .array(values)],
+            ]
         }
         return ["Dialogs": .array(calls)]
     }

@@ -38,7 +38,11 @@ final class JoinWitness: Sendable {
         if let latest = latest.act({ $0 }), .now < latest.until { return latest.calls }
         let begin = TimePoint.now
         var calls = await callsOfReplica()
-        if case .unknown = calls { calls = await JoinFacts.Calls(listedBy: server, in: ServerGroup()) }
+        if calls != .tagged {
+            // The copy can keep a call whose end it has missed. The list ends at the first call without a tag.
+            let listed = await JoinFacts.Calls(listedBy: server, in: ServerGroup())
+            if listed == .tagged || calls != .untagged { calls = listed }
+        }
         // An old answer may keep a node down, but must not let one come up.
         let cost = TimePoint.now - begin
         let lifetime = max(.milliseconds(250), calls == .tagged ? min(cost, .seconds(2)) : cost * 19)
