@@ -44,7 +44,7 @@ PARSERS = {
         BINGossip/GossipMember+Merging""",
     "answers of servers": """ManagementProtocol/AnswerReader ManagementProtocol/Listed ManagementProtocol/ClusterListing
         ManagementProtocol/ListReading""",
-    "configurations and logs of servers": "ServerFacts/Script/ Doctor/Logs/",
+    "configurations and logs of servers": "ServerFacts/Script/ ServerFacts/NodeTableAddress Doctor/Logs/",
     "provisioning in YAML": "BINProvisioning/YAML BINProvisioning/Provisioning+YAML",
     "messages between agents": "AgentProtocol/*+Coding AgentProtocol/DeflatedMessage AgentProtocol/Rows/",
     "the healing log": "LedgerEntry+ PackedEntries",

@@ -22,6 +22,7 @@ extension FuzzProperty {
             ]
         _ = (cluster.verdict(beside: cluster.findings()).summary, ScriptReader.recognises(bytes))
         _ = ScriptPreprocessor(command: String(decoding: bytes, as: UTF8.self))
+        _ = NodeTableAddress(url: "postgres://" + String(decoding: bytes, as: UTF8.self), name: "clusterer")
         cluster.configurations = [files[0], files[0]]
         try require(!cluster.findings().contains { $0.rule == "different-settings" }, "a file differs from itself")
     }

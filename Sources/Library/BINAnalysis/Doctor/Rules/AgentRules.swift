@@ -31,7 +31,8 @@ extension DiagnosticRule {
         traits: [.ofEachAgent], consequences: [.healingStopped, .failoverStopped],
         explanation: """
             An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The node \
-            has the wrong address family or scheme, another program has its port, or the server has disabled it.
+            has the wrong address family or scheme, another program has its port, or the server has disabled it. The agent \
+            also keeps it down while it could cost calls, or make a server of 4.0 hang.
 
             The agent cannot heal its server, or take a sharing tag from it.
 
