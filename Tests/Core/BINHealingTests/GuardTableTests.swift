@@ -21,10 +21,16 @@ import Testing
     init() {
         var desk = Pair.contact("alice", callID: "desk")
         desk.uri = "sip:desk@192.0.2.2"
+        func twin(at time: UInt64) -> Contact {
+            var contact = Pair.contact("alice", callID: "\(time)")
+            contact.lastModified = time
+            return contact
+        }
         let changes: [Substring: (inout ModelServer) -> [[UInt8]]] = [
             "phone": { $0.register(Pair.contact("alice")) },
             "refreshed": { $0.register(Pair.contact("alice", cseq: 2)) },
             "rebooted": { $0.register(Pair.contact("alice", callID: "new")) }, "desk": { $0.register(desk) },
+            "at-5": { $0.register(twin(at: 5)) }, "at-9": { $0.register(twin(at: 9)) },
             "moved": { server in
                 _ = server.register(Pair.contact("alice"))
                 return server.register(Pair.contact("alice", callID: "new"))

@@ -32,7 +32,7 @@ import Testing
         call.variables = ["flag": "1"]
         var sender = ModelServer(1, release: Release(4, 0, 4))
         let sent = try #require(sender.invite(call).first).replacing("flag#1#".utf8, with: "flag#3#".utf8)
-        let format = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 2)))
+        let format = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 2, destination: 1)))
         let version = try #require(format.version(in: sent))
         let written = try #require(format.packet(storingDialog: version, overwrites: false, by: .names))
         #expect(format.isRead(version) == release.hasBooleanVariables)

@@ -28,7 +28,7 @@ import Testing
         ]
         let results = listings.map { listing in
             var entry = LoopbackEntry()
-            entry.note(.harmless, among: [2], cost: .zero, at: .zero)
+            entry.note(.harmless, among: [2], at: .zero)
             return entry.isOpen(listing, to: row, at: .zero)
         }
         #expect(results == [false, false, true, true, true])
@@ -38,7 +38,7 @@ import Testing
         var entry = LoopbackEntry()
         let steps = [(listing(link: .down), 0), (listing(), 20), (listing(), 34), (listing(), 35)]
         let results = steps.map { listing, seconds in
-            entry.note(.harmless, among: [2], cost: .zero, at: .seconds(seconds))
+            entry.note(.harmless, among: [2], at: .seconds(seconds))
             return entry.isOpen(listing, to: row, at: .seconds(seconds))
         }
         #expect(results == [false, false, false, true])
@@ -50,7 +50,7 @@ import Testing
         ]
         let results = cases.map { verdict, nodes, age in
             var entry = LoopbackEntry()
-            entry.note(verdict, among: nodes, cost: .zero, at: .zero)
+            entry.note(verdict, among: nodes, at: .zero)
             return entry.isOpen(listing(isSynced: true), to: row, at: .seconds(age))
         }
         #expect(results == [true, false, false, false])
@@ -58,7 +58,7 @@ import Testing
 
     @Test func `a reachable id overrules a verdict, also while the server has no link`() {
         var entry = LoopbackEntry()
-        entry.note(.harmful(server: 2), among: [2], cost: .zero, at: .zero)
+        entry.note(.harmful(server: 2), among: [2], at: .zero)
         let listings = [
             listing(isSynced: true), listing(isRouted: true), listing(link: .down), listing(isSynced: true),
         ]
@@ -69,9 +69,11 @@ import Testing
         #expect(results == [false, true, true, false] && entry.objection == nil)
     }
 
-    @Test func `a costly survey is repeated rarely`() {
+    @Test func `surveys follow each other quickly at first, and then every five seconds`() {
         var entry = LoopbackEntry()
-        entry.note(.harmful(server: 2), among: [2], cost: .seconds(10), at: .zero)
-        #expect(!entry.needsVerdict(at: .seconds(180)) && entry.needsVerdict(at: .seconds(200)))
+        entry.note(.unknown(server: 2, reason: "its agent is unknown"), among: [2], at: .zero)
+        #expect(entry.needsVerdict(at: .milliseconds(250)))
+        for _ in 0..<30 { entry.note(.harmful(server: 2), among: [2], at: .zero) }
+        #expect(!entry.needsVerdict(at: .seconds(4)) && entry.needsVerdict(at: .seconds(5)))
     }
 }

@@ -36,6 +36,11 @@ struct Effect {
         let replacesTwins = part.source.replacesTwins(keepsTwins: keepsTwins)
         return other.key == key || replacesTwins && format.areTwins(part.source, other.part.source)
     }
+
+    /// Returns whether this delete takes only a contact that was last registered before the one that another effect stores.
+    func endsEarlierContact(than store: Effect) -> Bool {
+        result.sequence <= part.source.sequence && (1..<max(store.result.modified, 1)).contains(part.source.modified)
+    }
 }
 
 extension RecordVersion {

@@ -123,12 +123,12 @@ struct WriteGuard {
 
     // MARK: The present
 
-    /// HE-48: a witness has the stored state now, and lacks the contacts that this replaces.
+    /// HE-48: a witness has the stored state now, and lacks the replaced contacts whose own times do not show that they are earlier.
     private func checkAgainstPresent(_ effect: Effect, replacing replaced: [Effect], of proposal: Proposal)
         throws(Restraint) -> Open
     {
-        let formerClaims = replaced.filter { $0.key != effect.key }.map(\.claim)
-        let isPlainRestore = proposal.exception == .restore && formerClaims.isEmpty
+        let formerClaims = replaced.filter { $0.key != effect.key && !$0.endsEarlierContact(than: effect) }.map(\.claim)
+        let isPlainRestore = proposal.exception == .restore && replaced.allSatisfy { $0.key == effect.key }
         if isPlainRestore { return [] }
         var open = Open()
         var objection = Restraint.noWitness

@@ -22,7 +22,8 @@ struct LoopbackEntry {
     private static let syncTimeout = Duration.seconds(15)
     /// The time for which a verdict lets the node come up.
     private static let verdictLifetime = Duration.seconds(3)
-    private static let pauses = Duration.milliseconds(500)...Duration.seconds(30)
+    /// The pauses between surveys. They can be short, because each ``JoinWitness`` limits the work of its own server.
+    private static let pauses = Duration.milliseconds(250)...Duration.seconds(5)
 
     /// The verdict that keeps the node down; nil if there is none.
     var objection: JoinVerdict? { judged.flatMap { $0.verdict == .harmless ? nil : $0.verdict } }
@@ -50,11 +51,10 @@ struct LoopbackEntry {
 
     func needsVerdict(at now: Duration) -> Bool { !isAdmitted && now >= nextSurvey }
 
-    /// - Parameter cost: the time that the survey has taken. Surveys take at most a twentieth of the time.
-    mutating func note(_ verdict: JoinVerdict, among nodes: Set<Int32>, cost: Duration, at now: Duration) {
+    mutating func note(_ verdict: JoinVerdict, among nodes: Set<Int32>, at now: Duration) {
         judged = (verdict, nodes, now)
-        nextSurvey = now + max(backoff, cost * 19)
-        backoff = verdict == .harmless ? Self.pauses.lowerBound : min(backoff * 1.5, Self.pauses.upperBound)
+        nextSurvey = now + backoff
+        backoff = verdict == .harmless ? Self.pauses.lowerBound : min(backoff * 1.25, Self.pauses.upperBound)
     }
 
     mutating func noteServerDown(at now: Duration) { if isAdmitted { downAt = now } }

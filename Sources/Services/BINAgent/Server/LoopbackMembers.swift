@@ -289,12 +289,11 @@ final class LoopbackMembers: SourceObserver {
         while true {
             try await alarm.wait()
             for (cluster, seat) in state.act({ $0.seats }) where seat.entry.needsVerdict(at: uptime) {
-                let begin = uptime
-                let returns = seat.entry.returnsAfterRestart(at: begin)
+                let returns = seat.entry.returnsAfterRestart(at: uptime)
                 guard let (verdict, nodes) = await judge.verdictForLoopbackNode(in: cluster, returns: returns) else {
                     continue
                 }
-                state.act { $0.seats[cluster]?.entry.note(verdict, among: nodes, cost: uptime - begin, at: uptime) }
+                state.act { $0.seats[cluster]?.entry.note(verdict, among: nodes, at: uptime) }
                 await admit(to: cluster)
             }
         }
