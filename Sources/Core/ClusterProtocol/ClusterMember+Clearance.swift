@@ -59,10 +59,12 @@ extension ClusterMember {
             table[index].clearance.isGranted = true
             return true
         }
-        if clearance.sharers != nil || clearance.unansweredPings >= Clearance.pingLimit - 1 {
+        // A silent node gets no answer, but does not end a membership that another node has cleared.
+        let isMember = table.indices.contains { table[$0].clearance.isGranted }
+        if clearance.sharers != nil || clearance.unansweredPings >= Clearance.pingLimit - 1 && !isMember {
             joinRefusal = joinRefusal ?? refusal
         } else {
-            table[index].clearance.unansweredPings += 1
+            table[index].clearance.unansweredPings = min(clearance.unansweredPings + 1, Clearance.pingLimit)
             table[index].clearance.requestsNodeList = ping.requestsNodeList
             requestCapabilities(from: index)
         }

@@ -10,12 +10,19 @@ extension ClusterMember {
     /// - Returns: false if this node does not have the capability, or if the release cannot sync it.
     @discardableResult
     public mutating func requestSync(_ name: WireName, from donor: Int32? = nil, at now: Instant) -> Bool {
+        requestSync(name, from: donor, isInsistent: false, at: now)
+    }
+
+    /// - Parameter isInsistent: whether to ask `donor` even if it is not synced. It then sends what it has (CL-89).
+    package mutating func requestSync(_ name: WireName, from donor: Int32?, isInsistent: Bool, at now: Instant) -> Bool
+    {
         self.now = now
         guard let index = capabilities.firstIndex(where: { $0.name == name }), !capabilities[index].isDisabled,
             dialect.layout != nil, dialect.layout != .a, hasSync(name)
         else { return false }
         stopSync(index)
         capabilities[index].chosenDonor = donor
+        capabilities[index].isInsistent = isInsistent && donor != nil
         requestSync(at: index)
         return true
     }
@@ -44,7 +51,7 @@ extension ClusterMember {
     private func donor(for capability: OwnCapability) -> Int32? {
         let ownSite = Array(configuration.sipAddress.utf8)
         let donors = table.nodes.filter {
-            $0.isReachable && $0.isEnabled && $0.canDonate(capability.name)
+            $0.isReachable && $0.isEnabled && (capability.isInsistent || $0.canDonate(capability.name))
                 && (capability.chosenDonor ?? $0.id) == $0.id
                 && capability.configuration.donors?.contains($0.id) != false
                 && (!capability.configuration.syncsFromOwnSiteOnly || $0.sipAddress == ownSite)
@@ -53,7 +60,9 @@ extension ClusterMember {
     }
 
     private mutating func askDonor(_ index: Int) -> Bool {
-        guard let donor = donor(for: capabilities[index]), let place = table.index(of: donor) else { return false }
+        guard let donor = donor(for: capabilities[index]), let place = table.index(of: donor) else {
+            return false
+        }
         var request = SyncRequest()
         var texts = TextArena()
         request.capability = texts.add(capabilities[index].name.bytes)
@@ -168,7 +177,8 @@ extension ClusterMember {
         let (own, reception) = try reception(end.capability, packet, donor)
         guard !reception.isEnded, end.chunkCount >= 0 else { throw Refusal(.unexpectedSync, node: donor) }
         // The request may have reached a later run of the node, which answers although it has no data (CL-89).
-        guard table[index].canDonate(capabilities[own].name) else { return failSync(own, .donorLost) }
+        let hasData = capabilities[own].isInsistent || table[index].canDonate(capabilities[own].name)
+        guard hasData else { return failSync(own, .donorLost) }
         var current = reception
         current.isEnded = true
         if layout.syncVersion >= 3 { current.announced = Int(end.chunkCount) }

@@ -10,6 +10,8 @@ struct OwnCapability: Sendable {
     var phase = SyncPhase.idle
     /// The only node from which the current sync may be requested; nil for any node that the configuration allows.
     var chosenDonor: Int32?
+    /// Whether the chosen donor need not be synced.
+    var isInsistent = false
     /// The nodes from which a sync failed since the last successful one. Other nodes are preferred.
     var tried = SortedIDs()
     var held: [Delivery] = []

@@ -85,6 +85,10 @@ extension ClusterNode {
         act { member, now in member.setCapability(capability, isEnabled: isEnabled, at: now) }
     }
 
+    package func requestSync(_ capability: WireName, from donor: Int32?, isInsistent: Bool) -> Bool {
+        act { member, now in member.requestSync(capability, from: donor, isInsistent: isInsistent, at: now) }
+    }
+
     /// Requests a sync, unless the node cannot give one now.
     package func requestSyncNow(_ capability: WireName, from donor: Int32) -> Bool {
         act { member, now in

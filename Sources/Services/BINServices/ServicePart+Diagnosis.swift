@@ -47,7 +47,8 @@ extension ServicePart {
             let events = watch.update((isBlind ? watch.findings : []) + results.findings, at: cluster.end)
             site.update(watch.findings, results.verdict, runningNodes: cluster.runningNodes, at: cluster.end)
             for event in events { report(.change(event)) }
-            if silent == nil, events.isEmpty, !isBlind, cluster.runningNodes > 0 {
+            let isClean = watch.findings.allSatisfy { $0.has(.advice) }
+            if silent == nil, isClean, !isBlind, cluster.runningNodes > 0 {
                 report(.healthy(results.healthySummary))
             }
             for spot in results.blindSpots where !spots.contains(spot) { report(.remark("not checked: \(spot)")) }

@@ -49,6 +49,17 @@ import Testing
 
     private static let (contacts, dialogs) = (CapabilityName.contacts, CapabilityName.dialogs)
 
+    @Test func `a node that tells nothing does not end a membership that another one has cleared`() throws {
+        var simulation = Simulation(seed: 1)
+        try simulation.add(member(1, knows: [], with: [Self.contacts]))
+        try simulation.add(guest(9, knows: [1, 2]))
+        simulation.run(for: .seconds(2))
+        try simulation.add(member(2, knows: [9], with: []))
+        simulation.run(for: .seconds(20))
+        #expect(simulation.events[1]?.contains(.nodeUp(9)) == true)
+        #expect(simulation.members[9]?.joinRefusal == nil)
+    }
+
     @Test(arguments: [
         ([contacts], [contacts], true), ([dialogs], [contacts], false), ([contacts], [dialogs], false),
         ([dialogs, "ext-stand-in"], [contacts], true), ([], [], false),

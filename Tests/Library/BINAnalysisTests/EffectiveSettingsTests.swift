@@ -104,9 +104,9 @@ import Testing
 
     @Test func `a tag that is declared active is advice with the loss that it risks`() {
         let scripts = [1, 2].map { script($0, "clusterer sharing_tag='vip/1=\($0 == 1 ? "active" : "backup")'") }
-        let findings = ObservedCluster(scripts: scripts).findings()
+        let findings = ObservedCluster(scripts: scripts, release: Release(3, 6, 11)).findings()
         #expect(findings.map(\.rule) == ["declared-owner"] && findings.allSatisfy { $0.has(.advice) })
         #expect(findings.first?.effect.contains("deletes the running calls") == true)
-        #expect(pair("clusterer sharing_tag='vip/1=backup'").findings().isEmpty)
+        #expect(pair("clusterer sharing_tag='vip/1=backup'", release: Release(3, 6, 11)).findings().isEmpty)
     }
 }

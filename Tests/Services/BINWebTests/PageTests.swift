@@ -48,7 +48,7 @@ import Testing
     private static let late = """
         window.rounds = (window.rounds || 0) + 1;
         var hasArrived = id("events").textContent.includes("key") && id("packets").textContent.includes("SUMMARY")
-            && id("title").textContent.startsWith("Node");
+            && id("title").textContent.startsWith("Node") && id("owners").textContent.includes("vip5");
         if (hasArrived || rounds > 300) document.body.dataset.width = document.documentElement.scrollWidth;
         else document.write('<script src="late"></' + 'script>');
         """

@@ -13,7 +13,7 @@ import Testing
 ///
 /// | line | meaning |
 /// |---|---|
-/// | `given WORD…` | as the first line: `2` to `5` servers instead of three; `twins` for `matching_mode` 1; `hidden` configuration files; `blind` agents without a capture |
+/// | `given WORD…` | as the first line: `2` to `5` servers instead of three; `twins` for `matching_mode` 1; `hidden` configuration files; `blind` agents without a capture; `owners`, so that each call has the sharing tag of its server |
 /// | `agents` | an agent starts on each host, and the cluster becomes healthy |
 /// | `register PHONE… at N`, `unregister …` | the name of a phone is its Call-ID; `ann-1` and `ann-2` have one URI |
 /// | `call NAME… at N`, `end NAME… at N` | calls begin or end |
@@ -41,6 +41,7 @@ import Testing
         options.nodes = 1...(given.compactMap { Int32($0) }.first ?? 3)
         options.keepsTwins = given.contains("twins")
         options.showsConfiguration = !given.contains("hidden")
+        options.hasOwnTags = given.contains("owners")
         options.allowsCapture = !given.contains("blind")
         try await AgentCluster.run(options) { site in
             var player = Player(site: site)
@@ -72,7 +73,9 @@ struct Player {
             try await site.expectAgreement()
         case "register": for name in names { try await site.register(name, at: numbers[0]) }
         case "unregister": for name in names { try await site.unregister(name, at: numbers[0]) }
-        case "call": for name in names { try await site.call(name, at: numbers[0]) }
+        case "call":
+            let tag = site.options.hasOwnTags ? "host\(numbers[0])" : nil
+            for name in names { try await site.call(name, at: numbers[0], tag: tag) }
         case "end": for name in names { try await site.hangUp(name, at: numbers[0]) }
         case "cut": network.cut(numbers[0], from: site.options.nodes)
         case "tag": try await site.servers[numbers[0]]?.model.node.activate(tag: "vip")

@@ -22,6 +22,8 @@ struct SiteOptions: Sendable {
     var nodeTimeout = 60
     /// The server that has the sharing tag `vip` at first; nil for servers without a tag.
     var tagOwner: Int32?
+    /// Whether each server N has the tag `hostN`, and is a backup of the other ones.
+    var hasOwnTags = false
     /// Whether the servers take SIP at ``SimulatedServer/floatingAddress``.
     var hasFloatingAddress = false
     /// The settings of the agents.

@@ -45,7 +45,7 @@ private struct CommandDefinition: Decodable {
         "console", "convert", "record", "replay", "send lines", "send contact", "send profile", "send pipe",
         "failover move", "failover drain", "failover resume", "failover fence", "agent fence", "agent resume",
         "agent forget", "agent setup", "agent validate", "agent reload", "agent notify", "agent report",
-        "failover pause", "failover alone", "agent unlink", "silence",
+        "failover pause", "failover alone", "agent unlink", "agent add-node", "silence",
     ]
 
     @Test func `every command that prints results has --json`() async throws {

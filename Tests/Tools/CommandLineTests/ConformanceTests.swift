@@ -77,8 +77,7 @@ import Testing
         let network = UInt8.random(in: 70..<250)
         let observer = try RunningTool([
             "join", "--open", "--cluster", "1", "--id", "1", "--listen", "bin:127.0.\(network).1:\(port)", "--release",
-            "4.0",
-            "--log", "info",
+            "4.0", "--log", "info", "--allow-dialog-sync",
         ])
         try await observer.addressesLogged()
         // CAP_UPDATE has another number in 3.1 than in 4.0.

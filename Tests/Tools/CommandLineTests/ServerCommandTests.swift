@@ -28,7 +28,8 @@ import Testing
         let server = try StandInServer()
         defer { server.stop() }
         let doctor = try await run(["doctor", "--seconds", "3"], on: server, config: "cluster: 1")
-        #expect(doctor.output.hasPrefix("Nothing is wrong in what was checked: 3 nodes"))
+        #expect(doctor.output.hasPrefix("notice  known-bugs\n"))
+        #expect(doctor.output.contains("\n\nNothing is wrong in what was checked: 3 nodes"))
         #expect(doctor.errors.contains("tags of nodes 2 and 3") && doctor.errors.contains("not checked: the traffic"))
         let topology = try await run(["topology"], on: server)
         #expect(topology.output.hasPrefix("cluster 50: 3 nodes\nnode 1\n  release: 4.0.1\n  linked to: 2, 3"))

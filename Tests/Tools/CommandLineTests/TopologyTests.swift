@@ -144,7 +144,7 @@ import Testing
         // Node 2 has another port than the command, so member 1 answers the PINGs of the command. Node 3 has another host.
         let member = try RunningTool([
             "join", "--id", "1", "--listen", "bin:\(cluster.address(1))", "--release", "4.0", "--log", "info",
-            "--from", "2=bin:\(host):9", "--from", "3=bin:\(host):9",
+            "--from", "2=bin:\(host):9", "--from", "3=bin:\(host):9", "--allow-dialog-sync",
         ])
         try await member.addressesLogged()
         let running = try RunningTool(command + cluster.visitor(id))

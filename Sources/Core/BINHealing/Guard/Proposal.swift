@@ -30,12 +30,13 @@ struct Proposal {
 }
 
 extension WriteGuard {
-    /// Returns the verdict on a proposal. If a witness denies that one contact replaces the other, the write of a record may pass alone.
+    /// Returns the verdict on a proposal. If no witness confirms that one contact replaces the other, the write of a record may pass alone.
     func verdict(on proposal: Proposal, orOnlyOn key: RecordVersion.Key) -> Verdict {
         var single = proposal
         single.parts.removeAll { $0.source.key != key }
         let first = verdict(on: proposal)
         let hasTwins = (1..<max(proposal.parts.count, 1)).contains(single.parts.count)
-        return first == .refuse(.contradicted) && hasTwins ? verdict(on: single) : first
+        let isUnconfirmed = first == .refuse(.contradicted) || first == .refuse(.noWitness)
+        return isUnconfirmed && hasTwins ? verdict(on: single) : first
     }
 }

@@ -128,7 +128,7 @@ struct WriteGuard {
         throws(Restraint) -> Open
     {
         let formerClaims = replaced.filter { $0.key != effect.key && !$0.endsEarlierContact(than: effect) }.map(\.claim)
-        let isPlainRestore = proposal.exception == .restore && replaced.allSatisfy { $0.key == effect.key }
+        let isPlainRestore = proposal.exception == .restore && formerClaims.isEmpty
         if isPlainRestore { return [] }
         var open = Open()
         var objection = Restraint.noWitness

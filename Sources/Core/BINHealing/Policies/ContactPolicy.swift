@@ -55,7 +55,8 @@ struct ContactPolicy: RecordPolicy {
     private func successors(of entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
         -> [LedgerEntry]
     {
-        let needsSuccessor = !entry.version.isRemoval && !entry.isOrdered && (cause.isShown || entry.origin == evidence.node)
+        let needsSuccessor =
+            !entry.version.isRemoval && !entry.isOrdered && (cause.isShown || entry.origin == evidence.node)
         return (needsSuccessor ? ledger.twins(of: entry.version) : []).filter {
             $0.state == .live && $0.overruledAt >= entry.time && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
         }

@@ -49,8 +49,10 @@ extension MemberSource {
         return received.act { $0 }
     }
 
+    /// - Parameter isInsistent: whether to ask a donor that is not synced.
     package func sync(
-        capability: String, from donor: SourceNode, isForCopy: Bool = true, _ receive: @escaping SyncReceiver
+        capability: String, from donor: SourceNode, isForCopy: Bool = true, isInsistent: Bool = false,
+        _ receive: @escaping SyncReceiver
     ) async throws {
         guard let queue = syncQueues[capability] else { return }
         let kind = Kind(capability: capability)
@@ -73,7 +75,7 @@ extension MemberSource {
             guard await mayRequest(capability, from: id) else { return "it is still busy with earlier requests" }
             feed.state.act { $0.largeReads[id, default: 0] += 1 }
             await node.setBuffers(of: id, areLarge: true)
-            let failure = await fetch(capability, from: id, into: $0)
+            let failure = await fetch(capability, from: id, isInsistent: isInsistent, into: $0)
             feed.state.act { $0.largeReads[id, default: 0] -= 1 }
             await node.setBuffers(of: id, areLarge: feed.state.act { $0.largeReads[id] != 0 })
             return failure
@@ -93,14 +95,16 @@ extension MemberSource {
     }
 
     /// Returns why a sync has failed; nil if all its packets have arrived.
-    private func fetch(_ capability: String, from donor: Int32?, into backlogs: [SyncBacklog]) async -> String? {
+    private func fetch(
+        _ capability: String, from donor: Int32?, isInsistent: Bool = false, into backlogs: [SyncBacklog]
+    ) async -> String? {
         let (name, (steps, continuation)) = (WireName(capability), AsyncStream.makeStream(of: SyncStep.self))
         var isLarge: Bool { backlogs.contains(where: \.isLarge) }
         feed.state.act { $0.reads[capability] = MemberFeed.Read(backlogs: backlogs, steps: continuation) }
         defer { feed.state.act { $0.reads[capability] = nil } }
         await node.setSyncTimeout(configuration.member.timing.syncTimeout + effort * 3)
         var failure = "it does not send them"
-        if await node.requestSync(name, from: donor) {
+        if await node.requestSync(name, from: donor, isInsistent: isInsistent) {
             waiting: for await step in steps {
                 switch step {
                 case .finished(_?, _):

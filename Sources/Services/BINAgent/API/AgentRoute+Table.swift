@@ -199,7 +199,7 @@ extension AgentRoute {
 
     // MARK: Joining
 
-    private static let joining = [surveyJoining, listNodeTables, notePreparedTable, reloadNodeTable]
+    private static let joining = [surveyJoining, listNodeTables, notePreparedTable, reloadNodeTable, endFailedSync]
 
     package static let surveyJoining = Self(
         .GET, JoinSurvey.path, .agents, "surveyJoining", "Whether a new node can make a server delete calls",
@@ -214,10 +214,15 @@ extension AgentRoute {
         "Note that the table of this server has the loopback node", gives: .text
     ) { site, _ in await site.withJoining(needsToken: true) { $0.notePrepared() } }
     package static let reloadNodeTable = Self(
-        .POST, "/v1/node-tables/reload", .agents, "reloadNodeTable",
+        .POST, NodeTableKeeper.Step.reload.path, .agents, "reloadNodeTable",
         "Let a server read its table of nodes again, which restarts its links",
         [Parameter(name: "node", type: "integer", meaning: "The server.", isRequired: true)], gives: .json("Object")
-    ) { site, request in await site.withJoining(needsToken: true) { await $0.reload(request) } }
+    ) { site, request in await site.withJoining(needsToken: true) { await $0.take(.reload, request) } }
+    package static let endFailedSync = Self(
+        .POST, NodeTableKeeper.Step.endSync.path, .agents, "endFailedSync",
+        "End a sync of calls that a server has requested in vain",
+        [Parameter(name: "node", type: "integer", meaning: "The server.", isRequired: true)], gives: .json("Object")
+    ) { site, request in await site.withJoining(needsToken: true) { await $0.take(.endSync, request) } }
 
     // MARK: Healing
 

@@ -34,7 +34,7 @@ struct JoiningSite: Sendable {
                 && (peer.isReachable || table.hosts[id]?.report.listing != nil && table.absence(of: id) == nil)
         }
         do {
-            let hosts = try await ([own.node] + peers.keys.sorted()).concurrentMap { try await ask(.GET, of: $0) }
+            let hosts = try await ([own.node] + peers.keys.sorted()).concurrentMap { try await ask($0) }
             return .json(JSONValue.object([("hosts", .array(hosts)), ("equal", .bool(areEqual(table)))]).text)
         } catch {
             return .text(.conflict, "\(error)")
@@ -46,11 +46,11 @@ struct JoiningSite: Sendable {
         return .text(.ok, "ok")
     }
 
-    func reload(_ request: HTTPRequest) async -> HTTPResponse {
+    func take(_ step: NodeTableKeeper.Step, _ request: HTTPRequest) async -> HTTPResponse {
         guard let node = request.value("node").flatMap({ Int32($0) }) else {
             return .text(.badRequest, "'node' is the id of a server")
         }
-        do { return .json(try await ask(.POST, of: node).text) } catch { return .text(.conflict, "\(error)") }
+        do { return .json(try await ask(node, after: step).text) } catch { return .text(.conflict, "\(error)") }
     }
 
     /// Whether the comparisons with all hosts are proved, and have found no lasting difference.
@@ -65,13 +65,15 @@ struct JoiningSite: Sendable {
         }
     }
 
-    /// Returns the state of a host. With `POST`, its agent first reloads the table of its server.
-    private func ask(_ method: HTTPMethod, of node: Int32) async throws -> JSONValue {
+    /// Returns the state of a host. Its agent first takes the step.
+    private func ask(_ node: Int32, after step: NodeTableKeeper.Step? = nil) async throws -> JSONValue {
         guard node != own.node else {
-            if method == .POST { try await own.nodeTable.reload(on: own) }
+            if let step { try await own.nodeTable.take(step, on: own) }
             return try await own.nodeTable.state(of: own).json
         }
-        switch await others.ask(method, AgentRoute.listNodeTables.path, of: node, within: .seconds(25)) {
+        let target = step?.path ?? AgentRoute.listNodeTables.path
+        let patience = Duration.seconds(step == .endSync ? 150 : 25)
+        switch await others.ask(step == nil ? .GET : .POST, target, of: node, within: patience) {
         case .success(let state): return state
         case .failure(let failure): throw ServerFailure("node \(node) cannot be asked, because \(failure)")
         }

@@ -20,6 +20,7 @@ final class OperatorRepair: Sendable {
     }
 
     private let place: ServerState.Place
+    private let local: LocalServer
     private let snapshots: SnapshotTaker
     private let others: PeerAgents
     private let thread: HealerThread
@@ -28,12 +29,14 @@ final class OperatorRepair: Sendable {
     private let offered = SharedValue<(ticket: Int32, packets: SyncPackets, usedAt: TimePoint)?>(nil)
     private let isPlanning = SharedValue(false)
 
+    private static let starting = ServerFailure("the agent has just started")
     private static let byteLimit = 1 << 30
     private static let timeout = Duration.seconds(120)
 
     init(in run: HealingRun, _ snapshots: SnapshotTaker) {
         self.snapshots = snapshots
         place = run.place
+        local = run.local
         others = run.peers
         thread = run.thread
         failures = run.failures
@@ -61,7 +64,7 @@ final class OperatorRepair: Sendable {
             throw ServerFailure("the agent of node \(peer) only reports; upgrade it, or give it 'heal: on'")
         }
         func records(of node: Int32) async throws -> ServerRecords {
-            let sync = try await node == place.node ? read(kinds) : fetch(kinds, of: node)
+            let sync = try await node == place.node ? read { try await snapshot(of: kinds) } : fetch(kinds, of: node)
             guard let records = try await NIOThreadPool.singleton.offload({ ServerRecords(sync, packets, ids) })
             else { throw ServerFailure("the records of node \(node) cannot be decoded") }
             return records
@@ -100,6 +103,21 @@ final class OperatorRepair: Sendable {
         return (plan, omissions)
     }
 
+    /// Ends the server's own sync of calls if that has failed. The server keeps the calls that it has (HE-55).
+    func endFailedSync() async throws {
+        let report = try await local.server?.client.syncReport(of: CapabilityName.dialogs, within: .seconds(5))
+        guard let failed = FailedSync(report: report), let member = local.logs.members.source(in: place.cluster) else {
+            return
+        }
+        let sync = try await read { try await snapshots.unsyncedCalls(in: place.cluster) }
+        let (packets, ids, now) = try await thread.act { ($0.packets, $0.ids, $1) } ?? { throw Self.starting }()
+        let writes = try await NIOThreadPool.singleton.offload { [place] in
+            ServerRecords(sync, packets, ids).map { failed.writes(keeping: $0, of: place.node, at: now) } ?? []
+        }
+        guard !writes.isEmpty else { throw ServerFailure("the calls of node \(place.node) cannot be decoded") }
+        try await ServerWriter(member: member, server: place.node).deliver(writes)
+    }
+
     /// Calls `body` unless something keeps the healer from writing.
     private func act<Value: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Value) async throws
         -> Value
@@ -110,15 +128,15 @@ final class OperatorRepair: Sendable {
             return .failure(
                 ServerFailure("the agents cannot repair at present, because \(obstacle.phrase(after: failures))"))
         }
-        return try (result ?? .failure(ServerFailure("the agent has just started"))).get()
+        return try (result ?? .failure(Self.starting)).get()
     }
 
     private func snapshot(of kinds: [Kind]) async throws -> SyncPackets {
         try await snapshots.snapshot(of: kinds.filter(heals))
     }
 
-    private func read(_ kinds: [Kind]) async throws -> SyncPackets {
-        do { return try await snapshot(of: kinds) } catch  where !Task.isCancelled {
+    private func read(_ take: () async throws -> SyncPackets) async throws -> SyncPackets {
+        do { return try await take() } catch  where !Task.isCancelled {
             throw ServerFailure("the records of node \(place.node) cannot be read: \(error)")
         }
     }

@@ -1,4 +1,5 @@
 import AgentProtocol
+import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
@@ -6,16 +7,26 @@ import BINWire
 import ManagementProtocol
 import ServerFacts
 
-/// Reports on the table of nodes of an agent's own server, and reloads it on an operator's order (AG-32).
+/// Reports on the table of nodes of an agent's own server, and takes the steps of `agent add-node` there (AG-32).
 final class NodeTableKeeper: Sendable {
+    enum Step: String {
+        case reload
+        case endSync = "end-sync"
+
+        var path: String { "/v1/node-tables/\(rawValue)" }
+    }
+
     private let isPrepared = SharedValue(false)
 
     private static let timeout = Duration.seconds(10)
 
     func notePrepared() { isPrepared.act { $0 = true } }
 
-    func reload(on own: LocalServer) async throws {
-        try await server(of: own).ask { try await $0.reloadNodes(within: Self.timeout) }
+    func take(_ step: Step, on own: LocalServer) async throws {
+        switch step {
+        case .reload: try await server(of: own).ask { try await $0.reloadNodes(within: Self.timeout) }
+        case .endSync: try await own.healing?.service(of: .dialog)?.operatorRepair.act { $0 }?.endFailedSync()
+        }
     }
 
     /// Asks the server, because its latest listing may be older than a reload.

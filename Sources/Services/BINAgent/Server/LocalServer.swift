@@ -297,7 +297,8 @@ final class LocalServer: SourceObserver {
                 else { throw AgentFault.malformed }
                 return .site(status: 200, body: Array(await witness.facts(of: self, in: cluster).json.text.utf8))
             case .askSite(let method, let target, _, _, _) where target.hasPrefix(AgentRoute.listNodeTables.path):
-                if method == "POST" { try await nodeTable.reload(on: self) }
+                let step = target.split(separator: "/").last.flatMap { NodeTableKeeper.Step(rawValue: String($0)) }
+                if method == "POST", let step { try await nodeTable.take(step, on: self) }
                 return .site(status: 200, body: Array(try await nodeTable.state(of: self).json.text.utf8))
             case .askSite(let method, let target, let type, let body, _):
                 guard let api = clientAPI.act({ $0 }) else { return .refusal("its agent has just started") }

@@ -58,6 +58,22 @@ final class SnapshotTaker: Sendable {
         return try order.result.act { $0 }?.get() ?? []
     }
 
+    /// Returns the calls of a server whose own sync has failed. They may be incomplete, so no other reader gets them.
+    func unsyncedCalls(in cluster: Int32) async throws -> SyncPackets {
+        guard let member = local.logs.members.source(in: cluster) else { throw Self.unlinked }
+        let packets = SharedValue<SyncPackets>([])
+        SyncReason.operator.count(syncOf: CapabilityName.dialogs)
+        try await within(Self.stateSyncLimit, orThrow: ServerFailure("it takes more than two minutes")) {
+            try await member.sync(
+                capability: CapabilityName.dialogs, from: SourceNode(self.local.node), isForCopy: false,
+                isInsistent: true
+            ) { bytes, _ in
+                packets.act { $0.append(bytes) }
+            }
+        }
+        return packets.act { $0 }
+    }
+
     /// Takes snapshots until the task is cancelled.
     func run() async throws {
         var scheduler = SyncScheduler()

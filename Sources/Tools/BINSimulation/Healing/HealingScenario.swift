@@ -183,9 +183,10 @@ package struct HealingScenario: Sendable {
                 if isRightAlone {
                     result.changed.worse += 1
                     let harm = "\(subject) is worse: node \(host + 1) has \(forms), not \(truth)"
-                    // The rules let an ended form stay beside the true ones, but an agent must then name the difference.
+                    // The rules let an ended form stay if an agent names it, or if its removal looks like a timeout (HE-37).
                     let isNamed = left.joined().contains { ModelUsers.Subject($0.repair.subject) == subject }
-                    let isLeftOnPurpose = isNamed && Set(forms).isStrictSuperset(of: truth)
+                    let isPinged = forms.allSatisfy { $0.hasSuffix(ModelCluster.pingFlag) }
+                    let isLeftOnPurpose = (isNamed || isPinged) && Set(forms).isStrictSuperset(of: truth)
                     if !isLeftOnPurpose { harms.append(harm) }
                     if subject.isPhoneOrCall, forms.isEmpty { result.missing.append(harm) }
                     if subject.isPhoneOrCall, truth.isEmpty { result.lingering.append(harm) }

@@ -22,7 +22,8 @@ struct JoinCommand: Joining {
 
             Each node that comes up makes servers with a backup sharing tag sync their dialogs. That can delete \
             calls without a tag, unless cluster_auto_sync of the module dialog is 0. So commands first ask the agent of this \
-            machine, or the servers of --mi. Unless that shows no harm, or no server shares dialogs, they need --allow-dialog-sync. doctor, contacts and others can look without joining.
+            machine, or the servers of --mi. Unless that shows no harm, or no server shares dialogs, they need \
+            --allow-dialog-sync. doctor, contacts and others can look without joining.
 
             By default the command only observes. --sync fetches all data of a capability first. --serve also keeps the data \
             in memory and sends them to nodes that ask; servers get contacts only if none of them has any. After a gap it \

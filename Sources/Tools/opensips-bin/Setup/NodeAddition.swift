@@ -14,11 +14,13 @@ struct NodeAddition {
     /// The clusters of the own server.
     let clusters: [Int32]
 
-    /// The time in which links and syncs recover from a reload, and that for all loopback nodes. A server gives a sync up
-    /// after 15 seconds, and asks for no other one before.
-    private static let patience = (links: Duration.seconds(18), nodes: Duration.seconds(90))
+    /// The time in which links and syncs recover from a reload, that for all loopback nodes, and that for a comparison.
+    /// A server gives a sync up after 15 seconds, and asks for no other one before.
+    private static let patience = (
+        links: Duration.seconds(18), nodes: Duration.seconds(90), equality: Duration.seconds(30)
+    )
     /// The number of reloads that may free stuck links, and of rounds of repairs.
-    private static let attempts = 4
+    private static let attempts = 5
 
     /// Returns the hosts, the own one first, and whether the agents show the servers as equal.
     private func hosts() async throws -> (all: [NodeTableState], areEqual: Bool) {
@@ -76,12 +78,15 @@ struct NodeAddition {
                     "the table of node \(node) lacks the row; add it, and run this again, which also repairs what the reload has lost"
                 )
             }
-            // The new node causes a sync, which the next reload would cut off. A node that stays down is reported later.
-            _ = try await host(stayingFor: Self.patience.links) { $0.node == node && $0.obstacle != nil }
-            try await settle(servers)
+            try await awaitLinks(among: servers)
+            // The new node causes a sync, which the next reload would cut off. What stays undone is handled below.
+            _ = try await host(stayingFor: Self.patience.links) {
+                $0.awaitsCalls || $0.node == node && $0.obstacle != nil
+            }
         }
-        try await settle(servers)
+        try await awaitLinks(among: servers)
         try await awaitNodes()
+        try await endFailedSyncs()
         try await equalise(since: since)
     }
 
@@ -103,19 +108,33 @@ struct NodeAddition {
         return nil
     }
 
-    /// Waits for all links and syncs. A link can stay in the state Probe (CL-90), and a server does not repeat a lost
-    /// request for a sync (CL-50). Another reload ends both.
-    private func settle(_ servers: [Int32]) async throws {
+    /// A link can stay in the state Probe (CL-90). Another reload restarts it.
+    private func awaitLinks(among servers: [Int32]) async throws {
         for attempt in 1...Self.attempts {
             let stuck = try await host(stayingFor: Self.patience.links) {
-                $0.awaitsCalls || $0.unlinked.contains(where: servers.contains)
+                $0.unlinked.contains(where: servers.contains)
             }
             guard let stuck else { return }
             guard attempt < Self.attempts else {
                 throw CommandFailure(
-                    "node \(stuck.node) lacks a link or a sync; follow 'opensips-bin doctor', and run this again")
+                    "node \(stuck.node) lacks a link; follow 'opensips-bin doctor', and run this again")
             }
             try await reload(stuck.node)
+        }
+    }
+
+    /// A server of 4.0 loses a sync of some hundred calls (DL-38), and does not ask again. Servers that have found no donor
+    /// ask once another one counts as synced.
+    private func endFailedSyncs() async throws {
+        for attempt in 1...Self.attempts {
+            guard let stuck = try await host(stayingFor: Self.patience.links, \.awaitsCalls) else { return }
+            guard attempt < Self.attempts else {
+                throw CommandFailure(
+                    "node \(stuck.node) has not synced its calls; follow 'opensips-bin doctor', and run this again")
+            }
+            for host in try await hosts().all where host.awaitsCalls {
+                _ = try await agent.answer(.endFailedSync, [("node", "\(host.node)")], within: .seconds(160))
+            }
         }
     }
 
@@ -128,31 +147,29 @@ struct NodeAddition {
         Terminal.write("All loopback nodes are up.\n")
     }
 
+    /// A plan leaves out the records that change meanwhile, and its own snapshots can cost changes (DL-38). So the
+    /// comparison of the agents has the last word.
     private func equalise(since: UInt64?) async throws {
         var written = 0
         for _ in 0..<Self.attempts {
             let count = try await repairCount(since: since)
-            guard count > 0 else {
-                try await awaitEquality()
-                return Terminal.write(
-                    "The servers are equal\(written > 0 ? ", after \(written.counted("repair"))" : "").\n")
-            }
             written += count
             try await Task.sleep(for: .milliseconds(2000 + min(count, 600_000) / 2))
+            guard count == 0, try await becomeEqual() else { continue }
+            return Terminal.write(
+                "The servers are equal\(written > 0 ? ", after \(written.counted("repair"))" : "").\n")
         }
-        throw CommandFailure("the servers still differ; 'opensips-bin agent repairs' on each host says why")
+        throw CommandFailure(
+            "the nodes are up, but the servers are not shown to be equal; 'opensips-bin doctor' says why")
     }
 
-    /// A plan leaves out the records about which no server can decide, so the comparison of the agents has the last word.
-    private func awaitEquality() async throws {
-        let end = ContinuousClock.now + Self.patience.nodes
+    private func becomeEqual() async throws -> Bool {
+        let end = ContinuousClock.now + Self.patience.equality
         while try await !hosts().areEqual {
-            guard .now < end else {
-                throw CommandFailure(
-                    "the nodes are up, but the servers are not shown to be equal; 'opensips-bin doctor' says why")
-            }
+            guard .now < end else { return false }
             try await Task.sleep(for: .seconds(1))
         }
+        return true
     }
 
     /// Orders the repairs, and returns their number. Waits for agents that still read their servers.
