@@ -333,8 +333,9 @@ def join(
 ) -> Cluster:
     """Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as the node `id`, which they reach at `listen`.
 
-    A new node can make servers delete calls without a sharing tag, unless their `cluster_auto_sync` is 0. So if they share
-    dialogs, the agent of this machine must show that joining is harmless, or `allow_dialog_sync` must be set.
+    A new node can make servers delete calls without a sharing tag, unless their `cluster_auto_sync` is 0.
+    So if they share dialogs, the agent of this machine must show that joining is harmless, or `allow_dialog_sync`
+    must be set.
     """
     return _joining(**locals())._open()
 

@@ -65,7 +65,9 @@ final class SimulatedServer: Sendable {
         member.nodes.append(Self.loopbackNode)
         member.isSeed = id == 1
         member.tags = options.tagOwner.map { [TagConfiguration("vip", isActive: $0 == id)] } ?? []
-        if options.hasOwnTags { member.tags += options.nodes.map { TagConfiguration("host\($0)", isActive: $0 == id) } }
+        if options.hasOwnTags {
+            member.tags += options.nodes.map { TagConfiguration(WireName("host\($0)"), isActive: $0 == id) }
+        }
         member.permissions.yieldsTags = true
         member.timing.nodeTimeout = .seconds(options.nodeTimeout)
         member.capabilities = Self.capabilities.map { name in
