@@ -137,7 +137,10 @@ struct AgentSteps: Sendable {
             ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
         var cost = "each server sends one more packet per change. Local processes can speak as this node"
         if !listing.isDynamic {
-            next += ["Add the loopback node. Run this once, on any server:", "sudo opensips-bin agent add-node"]
+            next += [
+                "Add the loopback node. Run this once for each table clusterer, beside its server:",
+                "sudo opensips-bin agent add-node",
+            ]
             cost = "the links restart, and the command repairs the changes of that moment. Then \(cost)"
         } else if clusters.count == 1 {
             next += [

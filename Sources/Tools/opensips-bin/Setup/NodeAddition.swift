@@ -42,18 +42,21 @@ struct NodeAddition {
             }
         }
         if !hosts.reloadOrder.isEmpty { try await requireHarmlessReload() }
+        // Without a reload, the agents may have the consent to what they cannot know.
+        if hosts.contains(where: { $0.obstacle != nil }) { try await requireHarmlessReload(allowsDoubt: true) }
         return hosts
     }
 
     /// A reload makes the servers sync their dialogs as a new node does.
-    private func requireHarmlessReload() async throws {
+    private func requireHarmlessReload(allowsDoubt: Bool = false) async throws {
         for cluster in clusters {
             let answer = try await agent.object(.surveyJoining, [("cluster", "\(cluster)")], within: .seconds(70))
             guard let survey = JoinSurvey(json: answer) else {
                 throw CommandFailure("the answer of the agent cannot be read")
             }
-            if let objection = JoinVerdict(survey.servers).objection {
-                throw CommandFailure("no table may be reloaded, because \(objection); \(JoinVerdict.remedy)")
+            let verdict = JoinVerdict(survey.servers)
+            if let objection = verdict.objection, verdict.isHarmful || !allowsDoubt {
+                throw CommandFailure("the node cannot be added, because \(objection); \(JoinVerdict.remedy)")
             }
         }
     }

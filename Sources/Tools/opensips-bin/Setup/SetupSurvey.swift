@@ -181,7 +181,9 @@ struct SetupSurvey {
             if facts.maySync { facts.calls = await JoinFacts.Calls(listedBy: server, in: ServerGroup()) }
             own.append(facts)
         }
-        let state = JoinVerdict(own).objection.map { "At present, \($0)." } ?? "This server is ready for that."
+        let state =
+            JoinVerdict(own).objection.map { "At present, \($0)." }
+            ?? "This server is not at risk, but its peers are not checked."
         var paragraphs = [
             "A new node can make servers sync their dialogs, and delete calls. So the agents keep their loopback node down "
                 + "until that is harmless. On each server that shares dialogs, \(JoinVerdict.remedy). \(state)"

@@ -14,7 +14,7 @@ extension DiagnosticRule {
             A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until \
             that answers its probes.
 
-            Nothing needs to be done. 'opensips-bin repair --right NODE' prints a plan that removes kept records now.
+            Nothing needs to be done. To remove kept records now, name a node that lacks them in 'repair --right'.
             """
     ) { cluster in
         cluster.live.differences.compactMap { leftovers($0, in: cluster) }
@@ -37,7 +37,8 @@ extension DiagnosticRule {
                 : "Calls to these phones still go to their former addresses.",
             evidence: [Finding.Evidence(difference.time, nil, "kept: \(difference.surplus.listed(atMost: 3))")],
             remedy: "None is needed: the agents take nothing from the server that serves a record. "
-                + "'opensips-bin repair --right NODE' prints a plan that removes them now.")
+                + "'opensips-bin repair --right NODE', with a node that lacks them, prints a plan that removes them now."
+        )
     }
 
     private static func failedProbes(_ comparison: ListComparison, in cluster: ObservedCluster) -> Finding {
