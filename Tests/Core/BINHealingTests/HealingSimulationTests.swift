@@ -85,6 +85,7 @@ import Testing
             // An update gives a twin the Call-ID of its successor, and a delete then removes only one of them.
             (11_001_793, .plain),
             // Two phones have one URI, and the agents do not know the matching mode.
+            (208, .plain),
             (1063, .mixedReleases),
         ] as [(UInt64, HealingScenario.Shape)])
     func `rare events break no rule of the guard`(seed: UInt64, shape: HealingScenario.Shape) {

@@ -127,7 +127,9 @@ struct WriteGuard {
     private func checkAgainstPresent(_ effect: Effect, replacing replaced: [Effect], of proposal: Proposal)
         throws(Restraint) -> Open
     {
-        let formerClaims = replaced.filter { $0.key != effect.key && !$0.endsEarlierContact(than: effect) }.map(\.claim)
+        let isSamePhone = effect.part.source.surelyReplacesTwins(keepsTwins: present.traits.keepsTwins)
+        let doubtful = replaced.filter { $0.key != effect.key && !(isSamePhone && $0.endsEarlierContact(than: effect)) }
+        let formerClaims = doubtful.map(\.claim)
         let isPlainRestore = proposal.exception == .restore && formerClaims.isEmpty
         if isPlainRestore { return [] }
         var open = Open()

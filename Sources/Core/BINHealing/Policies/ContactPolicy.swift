@@ -58,7 +58,9 @@ struct ContactPolicy: RecordPolicy {
         let needsSuccessor =
             !entry.version.isRemoval && !entry.isOrdered && (cause.isShown || entry.origin == evidence.node)
         return (needsSuccessor ? ledger.twins(of: entry.version) : []).filter {
-            $0.state == .live && $0.overruledAt >= entry.time && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+            $0.state == .live && $0.overruledAt >= entry.time
+                && $0.version.surelyReplacesTwins(keepsTwins: evidence.traits.keepsTwins)
+                && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
         }
     }
 

@@ -78,6 +78,9 @@ package struct RecordVersion: Hashable, Sendable {
         }
     }
 
+    /// Returns whether this contact takes the place of its twins, whatever an unknown `matching_mode` is.
+    func surelyReplacesTwins(keepsTwins: Bool?) -> Bool { replacesTwins(keepsTwins: keepsTwins ?? true) }
+
     /// Returns whether two dialogs with one key are two passages of a call. No packet can tell them apart.
     func isOtherPassage(than other: RecordVersion) -> Bool {
         passage != other.passage && passage != 0 && other.passage != 0
