@@ -112,8 +112,13 @@ public struct CaptureFileReader: ~Copyable, Sendable {
 
     /// Throws an error unless `magic`, four bytes as a little-endian number, begins a capture or compressed data.
     static func checkFormat(_ magic: UInt32) throws(CaptureError) {
-        guard magic == PCAPNGReader.sectionHeader || PCAPReader.isMagic(magic) || Compression(magic: magic) != nil
-        else { throw .notACapture(PCAPReader.foreignFormat(magic)) }
+        guard isCapture(magic) || Compression(magic: magic) != nil else {
+            throw .notACapture(PCAPReader.foreignFormat(magic))
+        }
+    }
+
+    package static func isCapture(_ magic: UInt32) -> Bool {
+        magic == PCAPNGReader.sectionHeader || PCAPReader.isMagic(magic)
     }
 
     public var format: Format {

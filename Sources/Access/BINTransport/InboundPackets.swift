@@ -83,6 +83,9 @@ public struct InboundPackets: Sendable {
         return batch
     }
 
+    /// Whether the sender waits for ``acknowledge(first:)``.
+    package var needsAcknowledgement: Bool { receipt != nil }
+
     /// Tells the sender that the consumer has handled the batch. This needs ``TCPServer/Configuration/acknowledges``.
     /// - Parameter count: the number of handled packets, from the first one on; by default all.
     public func acknowledge(first count: Int = .max) {

@@ -68,6 +68,12 @@ package struct WholeFile: Sendable {
         for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }
     }
 
+    /// Creates the file for this user alone, unless it exists. A failure shows when the file is opened.
+    package func createPrivately() {
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        if descriptor >= 0 { close(descriptor) }
+    }
+
     /// Replaces the content of the file, and returns when it is on disk. A crash leaves the old or the new content,
     /// never a mixture. Links and devices, such as `/dev/null`, are written in place.
     /// - Parameter mode: the permissions of a new file, before the process applies its umask.
@@ -110,7 +116,7 @@ package struct WholeFile: Sendable {
 
     package var exists: Bool { status != nil }
 
-    private static func writeAll(_ bytes: [UInt8], to descriptor: CInt) throws(SystemError) {
+    package static func writeAll(_ bytes: [UInt8], to descriptor: CInt) throws(SystemError) {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
@@ -123,7 +129,7 @@ package struct WholeFile: Sendable {
     }
 
     /// Writes the directory to disk. Otherwise a crash could undo a renaming or a removal.
-    private func saveFolder() {
+    package func saveFolder() {
         let folder = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
         let place = open(folder, O_RDONLY | O_CLOEXEC)
         guard place >= 0 else { return }

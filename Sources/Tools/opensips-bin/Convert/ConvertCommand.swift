@@ -14,6 +14,8 @@ struct ConvertCommand: ParsableCommand {
             2.3), version, layout, message, time, transport, source and destination. It may be indented, and has at most \
             \(PacketLines.megabytes) MB.
 
+            \(OutputFile.help)
+
             Exit status: 0 all lines became packets, 1 a file could not be read or written, 2 wrong usage, 3 some lines were left \
             out; the packets of the others were written.
             """)
@@ -45,16 +47,9 @@ struct ConvertCommand: ParsableCommand {
         if target != "-", count == 0, WholeFile(target).isFilled {
             throw CommandFailure("no line became a packet, so \(target) is left as it was")
         }
-        if target == "-" {
-            let output = OutputBuffer()
-            output.append(bytes.span.bytes)
-            output.flush()
-            guard !output.isClosed else { throw CommandFailure("standard output cannot be written") }
-        } else {
-            do { try WholeFile(target).replace(with: bytes) } catch {
-                throw CommandFailure("\(target) cannot be written: \(error)")
-            }
-        }
+        let file = try OutputFile(target)
+        try file.append(bytes)
+        try file.synchronise()
         if failures > 0 { throw ExitCode(3) }
     }
 

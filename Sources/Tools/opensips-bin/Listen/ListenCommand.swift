@@ -14,12 +14,14 @@ struct ListenCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin listen --tcp 127.0.0.1:5555 --udp 127.0.0.1:5555
 
-            The command detects the framing of each connection and datagram (2.1, 2.2, or 2.3 and later). It never answers. \
+            The command detects the framing of each connection and datagram (2.1, 2.2, or 2.3 and later). It sends only acknowledgements. \
             OpenSIPS nodes send only to members of their cluster. Use 'listen' for producers that send to a fixed address, for \
             OpenSIPS 2.1 and 2.2, and for the commands 'send' and 'replay'; use 'join' to receive from a cluster.
 
             With port 0 the system chooses the port. The addresses are printed on standard error. SIGINT and SIGTERM end the \
             command after it has printed and written all received packets.
+
+            With --write, a packet is on the disk before it is acknowledged. \(OutputFile.help)
 
             Exit status: 0 ended by a signal or --count, 1 cannot listen on an address or write a file, 2 wrong usage.
             """)
@@ -44,7 +46,7 @@ struct ListenCommand: AsyncParsableCommand {
     @Flag(name: .shortAndLong, help: "Print no packets.")
     var quiet = false
 
-    @Option(help: "Also write the packets to this capture file.")
+    @Option(help: "Also write the packets to this capture file; '-' is standard output, in the place of the text.")
     var write: String?
 
     @OptionGroup var display: DisplayArguments
@@ -70,6 +72,7 @@ struct ListenCommand: AsyncParsableCommand {
         }
         if json, verbose { throw ValidationError("--json prints all fields; it cannot be combined with -v") }
         if quiet, json || verbose { throw ValidationError("--quiet cannot be combined with --json and -v") }
+        if write == "-", json || verbose { throw ValidationError("--write - cannot be combined with --json and -v") }
         if let count, count < 1 { throw ValidationError("--count must be above 0") }
         try validating { try certificates.check(try endpoints(), listening: true) }
     }
@@ -81,9 +84,12 @@ struct ListenCommand: AsyncParsableCommand {
 
     func run() async throws {
         let inbox = PacketInbox()
-        let packets = try ReceivedPackets(self, inbox: inbox)
+        let (filter, interpreter) = try (selection.filter, selection.interpreter(for: release))
         var listeners: [PacketListener] = []
         for endpoint in try endpoints() { listeners.append(try await listen(on: endpoint, inbox)) }
+        // A command that cannot start leaves the file alone.
+        let recorder = try write.map { try CaptureRecorder(path: $0) }
+        let packets = ReceivedPackets(self, inbox, filter, interpreter, recorder)
         for listener in listeners { Terminal.complain("listening on \(listener.endpoint)") }
         // Services stop in reverse order. The output stops last, so that it prints all received packets.
         var services = [
@@ -110,8 +116,10 @@ struct ListenCommand: AsyncParsableCommand {
         if packets.outcome.hasFailed { throw ExitCode(1) }
     }
 
+    var printsPackets: Bool { !quiet && write != "-" }
+
     func style(_ output: OutputBuffer) -> InspectSink.Style {
-        if quiet { return .nothing }
+        if !printsPackets { return .nothing }
         if json { return .json(PacketJSON(output)) }
         return .text(PacketText(output, display.terminal, verbose ? .fields : .line, display.columns))
     }

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINManagement
 import BINMessages
 import BINTransport
 import BINWire
@@ -15,12 +16,15 @@ final class ReceivedPackets: Service {
     private let recorder: CaptureRecorder?
     private let state = Mutex((received: 0, hasFailed: false))
 
-    init(_ command: ListenCommand, inbox: PacketInbox) throws {
+    init(
+        _ command: ListenCommand, _ inbox: PacketInbox, _ filter: PacketFilter, _ interpreter: Interpreter,
+        _ recorder: CaptureRecorder?
+    ) {
         self.command = command
         self.inbox = inbox
-        filter = try command.selection.filter
-        interpreter = try command.selection.interpreter(for: command.release)
-        recorder = try command.write.map { try CaptureRecorder(path: $0) }
+        self.filter = filter
+        self.interpreter = interpreter
+        self.recorder = recorder
     }
 
     /// The number of received packets, and whether writing to the capture file failed.
@@ -28,7 +32,7 @@ final class ReceivedPackets: Service {
 
     func run() async {
         await withGracefulShutdownHandler {
-            do throws(CaptureRecorder.Failure) {
+            do throws(CommandFailure) {
                 try await show()
             } catch {
                 Terminal.complain("\(error)")
@@ -39,18 +43,15 @@ final class ReceivedPackets: Service {
         }
     }
 
-    private func show() async throws(CaptureRecorder.Failure) {
+    private func show() async throws(CommandFailure) {
         let output = OutputBuffer()
         var sink = InspectSink(
             output, command.style(output), filter: filter, interpreter: interpreter, verifies: false,
             statistics: false, flushesEachPacket: false)
-        let isQuiet = command.quiet
+        let isQuiet = !command.printsPackets
         var remaining = command.count ?? .max
         for await batch in inbox {
-            let connection = batch.connection
-            let origin = PacketOrigin(
-                time: .now, transport: connection.transport == .udp ? .udp : .tcp,
-                source: IPEndpoint(connection.remoteAddress), destination: IPEndpoint(connection.localAddress))
+            let origin = Self.origin(of: batch)
             var count = 0
             for index in 0..<batch.count where count < remaining {
                 batch.withPacket(at: index) { bytes, header in
@@ -58,6 +59,7 @@ final class ReceivedPackets: Service {
                     if !isQuiet { sink.receive(bytes, header, from: origin) }
                     do throws(CaptureError) { try recorder?.append(bytes, from: origin) } catch {
                         Terminal.complain("a packet from \(origin.source) is not recorded: \(error)")
+                        state.withLock { $0.hasFailed = true }
                     }
                 }
             }
@@ -65,9 +67,26 @@ final class ReceivedPackets: Service {
             remaining -= count
             sink.flush()
             try recorder?.flush()
+            if batch.needsAcknowledgement { try await synchronise() }
             // An acknowledged batch has no envelopes, so its count is that of its packets.
             if !output.isClosed { batch.acknowledge(first: count) }
             if remaining <= 0 || output.isClosed { break }
         }
+        try await synchronise()
+    }
+
+    private func synchronise() async throws(CommandFailure) {
+        guard let file = recorder?.file else { return }
+        try await BlockingWork.run { (_) throws(CommandFailure) in try file.synchronise() }
+    }
+
+    private static func origin(of batch: InboundPackets) -> PacketOrigin {
+        let connection = batch.connection
+        let (source, local) = (IPEndpoint(connection.remoteAddress), IPEndpoint(connection.localAddress))
+        // A socket at [::] also gets datagrams of IPv4, and does not tell their destination.
+        let isMixed = local.address.isIPv6 && !source.address.isIPv6
+        return PacketOrigin(
+            time: .now, transport: connection.transport == .udp ? .udp : .tcp, source: source,
+            destination: isMixed ? IPEndpoint(.unspecified, port: local.port) : local)
     }
 }

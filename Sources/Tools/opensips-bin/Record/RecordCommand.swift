@@ -13,10 +13,12 @@ struct RecordCommand: ParsableCommand, CapturesLocally {
             Records the packets from and to --port. The file also has all attempts to connect, even to other ports, because \
             'doctor' needs them. Needs libpcap, and permission: run it as root, or give it CAP_NET_RAW.
 
+            \(OutputFile.help)
+
             Exit status: 0 ended by a signal or --seconds, 1 cannot capture or write the file, 2 wrong usage.
             """)
 
-    @Argument(help: ArgumentHelp("The capture file to write. An existing file is replaced.", valueName: "capture"))
+    @Argument(help: ArgumentHelp("The capture file to write; '-' is standard output.", valueName: "capture"))
     var file: String
 
     @Option(name: .shortAndLong, help: "The network interface; 'any' records all interfaces.")
@@ -45,7 +47,7 @@ struct RecordCommand: ParsableCommand, CapturesLocally {
         Interruption.watch()
         var capture = try LiveCapture(interface: interface, filter: LiveCapture.filter(forAttemptsAnd: numbers))
         let recorder = try CaptureRecorder(path: file, linkType: capture.linkType)
-        Terminal.complain("recording to \(file)" + (seconds.map { " for \($0) s" } ?? "; Ctrl-C ends it"))
+        Terminal.complain("recording to \(recorder.file.name)" + (seconds.map { " for \($0) s" } ?? "; Ctrl-C ends it"))
         let end = seconds.map { ContinuousClock.now + .seconds($0) }
         var assembler = PacketAssembler(ports: Set(numbers))
         var count = PacketCount()
@@ -63,6 +65,7 @@ struct RecordCommand: ParsableCommand, CapturesLocally {
             if frames % 256 == 0 { try recorder.flush() }
         }
         try recorder.flush()
+        try recorder.file.synchronise()
         Terminal.complain("\(count.packets.counted("packet")) recorded, in \(frames.counted("frame"))")
         if count.packets == 0 { Terminal.complain("no server sent a BIN packet on \(ports); --port names other ports") }
     }
