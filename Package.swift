@@ -176,7 +176,7 @@ let support =
     [
         module("Support/LibC"),
         module("Support/Scheduling", ["LibC"]),
-        module("Support/SQLiteFile", [.target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
+        module("Support/SQLiteFile", ["LibC", .target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
         .systemLibrary(
             name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     ]

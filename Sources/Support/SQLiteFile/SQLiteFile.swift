@@ -1,5 +1,6 @@
 #if SQLite
     import CSQLite
+    import LibC
     import Synchronization
 
     // The unsafe pointers of SQLite stay in this file. Three rules make them safe:
@@ -11,7 +12,7 @@
     package final class SQLiteFile: Sendable {
         package enum Access: Sendable {
             case reading
-            /// Creates the file if it is missing.
+            /// Creates the file if it is missing, for this user alone.
             case writing
         }
 
@@ -21,6 +22,8 @@
 
         /// - Parameter patience: how long a call waits, in milliseconds, while another process locks the file.
         package init(path: String, _ access: Access, patience: Int32) throws(SQLiteError) {
+            // SQLite would let all users read it. Its further files get the same permissions.
+            if access == .writing, path != ":memory:" { WholeFile(path).createPrivately() }
             database = try Database(path, access, patience)
         }
 

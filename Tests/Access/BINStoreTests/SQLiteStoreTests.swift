@@ -123,6 +123,18 @@ import BINWire
             #expect(try Set(store.contacts(at: 0).compactMap(\.id)).count == 3)
         }
 
+        @Test func `a file with rows that no mirror has written is refused, and a new one is private`() throws {
+            let file = TemporaryFile()
+            try SQLiteStore(path: file.path, .writing).file.write { database in
+                try database.execute(
+                    "INSERT INTO location (contact, expires) VALUES ('sip:static', 0); DROP TABLE bin_profiles")
+            }
+            let failure = #expect(throws: StoreFailure.self) { try SQLiteStore(path: file.path, .writing) }
+            #expect(failure?.description.contains("database of a server") == true)
+            #expect(try SQLiteStore(path: file.path, .reading).count(of: .contacts, at: 0) == 1)
+            #expect(try FileManager.default.attributesOfItem(atPath: file.path)[.posixPermissions] as? Int == 0o600)
+        }
+
         @Test func `after a restart, rows that are not written again are removed`() throws {
             let file = TemporaryFile()
             var kept = Contact(AddressOfRecord("kept"), uri: "sip:kept@10.0.0.1", expires: 2_000_000_000)

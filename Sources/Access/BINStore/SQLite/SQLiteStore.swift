@@ -41,7 +41,10 @@
                     try database.execute("PRAGMA cache_size = -65536")
                     guard access == .writing else { return }
                     // Even the change of the journal mode writes to the file.
-                    if try database.hasRow("SELECT 1 FROM sqlite_master") { try StoredTables.check(database) }
+                    if try database.hasRow("SELECT 1 FROM sqlite_master") {
+                        try StoredTables.check(database)
+                        try StoredTables.checkOwner(database)
+                    }
                     // With synchronous = FULL, each commit waits for the disk.
                     try database.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL")
                     try database.limitLog()

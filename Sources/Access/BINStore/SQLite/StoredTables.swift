@@ -116,6 +116,22 @@
             }
         }
 
+        /// Throws if the file has rows, but no mirror has written it. A mirror removes each record that its cluster lacks.
+        static func checkOwner(_ database: Database) throws {
+            guard try !database.hasTable("bin_profiles") else { return }
+            var names: [String] = []
+            let sql = "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*' LIMIT 1024"
+            try database.forEachRow(of: sql) { row in
+                names.append(row.text("name"))
+                return true
+            }
+            for name in names where name != "version" {
+                guard try database.hasRow("SELECT 1 FROM \"\(name.replacing("\"", with: "\"\""))\"") else { continue }
+                throw StoreFailure(
+                    "it has rows that no mirror has written, so it may be the database of a server: name another file")
+            }
+        }
+
         private static func checkVersions(_ database: Database) throws {
             var versions: [(name: String, version: Int64)] = []
             try database.forEachRow(of: "SELECT table_name, table_version FROM version LIMIT 1024") { row in
