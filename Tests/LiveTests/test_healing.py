@@ -115,7 +115,7 @@ def test_a_report_writes_nothing(cluster):
 
 @pytest.mark.quick
 def test_all_hosts_restart_and_lose_nothing(cluster):
-    started = cluster.start_with_agents(settings="heal: {restore: all}")
+    started = cluster.start_with_agents(settings="heal: {mode: on, restore: all}")
     cluster.phones.traffic(random.Random(3), 3, [1])
     time.sleep(2)
     before = cluster.servers[0].users(), cluster.servers[0].calls()
@@ -265,7 +265,7 @@ def test_an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
 
 
 def test_a_member_reads_a_repaired_server_again(cluster):
-    cluster.start_with_agents(settings=f"heal: {{readers: [{STRANGER}]}}")
+    cluster.start_with_agents(settings=f"heal: {{mode: on, readers: [{STRANGER}]}}")
     with filtered(APART):
         close_connections("dst", address(2), "dport", "5555")
         time.sleep(3)

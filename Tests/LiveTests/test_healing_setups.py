@@ -325,7 +325,7 @@ def test_a_federation_without_sip_address_heals_only_calls(cluster):
 
 def test_only_the_listed_kinds_heal(cluster):
     cluster.start(phones=Truth)
-    cluster.start_agents("heal: {kinds: [dialogs]}")
+    cluster.start_agents("heal: {mode: on, kinds: [dialogs]}")
     check_calls_alone(cluster)
 
 

@@ -231,7 +231,7 @@ def with_real_servers():
     wait("the agent is a member of its server", lambda: step("row")["active"])
     wait("other users cannot speak as the agent", lambda: may_speak_as_agent(0) and not may_speak_as_agent(65534), 0)
     wait("the agent reads the configuration of its server", lambda: "another node" in run("opensips-bin status", None))
-    configure("heal: {readers: [2]}")
+    configure("heal: {mode: on, readers: [2]}")
     wait("the agent heals, and saves its log", lambda: step("heal")["active"])
     run("ls /var/lib/opensips-bin/agent-1-1.db")
     configure("tags: [{name: vip, preference: [1]}]")

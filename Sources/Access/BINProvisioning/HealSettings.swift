@@ -32,10 +32,10 @@ package struct HealSettings: Hashable, Sendable {
             mode = try Self.mode(item)
             return
         }
-        mode = .on
+        mode = .report
         try item.forEach(HealKey.self, of: "heal") { (key, value) throws(ProvisioningError) in
             switch key {
-            case .mode: mode = value.isNull ? .on : try Self.mode(value)
+            case .mode: mode = value.isNull ? .report : try Self.mode(value)
             case .kinds where value.isNull: break
             case .kinds:
                 let named = try value.list(Self.kind)

@@ -73,8 +73,8 @@ struct YAMLMistake {
         else { return nil }
         let fault = "'\(entry.key)' is indented below '\(parent.key)', which has a value already"
         var keys = ["\(entry.key): \(entry.value.prefix(60))"]
-        // Further keys switch a feature on by themselves. Any other word must stay.
-        if !["on", "true", "yes"].contains(parent.value.lowercased().filter(\.isLetter)) {
+        // Further keys switch a feature on by themselves, except healing. Any other word must stay.
+        if parent.key == "heal" || !["on", "true", "yes"].contains(parent.value.lowercased().filter(\.isLetter)) {
             guard let key = shortForms[parent.key] else { return fault + ": indent both alike, or remove that value" }
             keys.insert("\(key): \(parent.value.count > 60 ? "…" : parent.value)", at: 0)
         } else if parent.column > 0 {

@@ -9,7 +9,7 @@ import Testing
 
     @Test(arguments: [
         ("on", HealSettings.Mode.on), ("true", .on), ("Yes", .on), ("off", .off), ("", .off), ("Report", .report),
-        ("{mode: report}", .report), ("{mode: }", .on), ("{removal-limit: 20}", .on),
+        ("{mode: report}", .report), ("{mode: }", .report), ("{removal-limit: 20}", .report), ("{mode: on}", .on),
     ])
     func `the mode has several spellings`(text: String, mode: HealSettings.Mode) throws {
         let settings = try read("heal: \(text)")

@@ -43,7 +43,7 @@ enum HealKey: String, SettingKey {
 
     var help: SettingHelp {
         switch self {
-        case .mode: SettingHelp("`on`, `report` or `off`", default: "`on`")
+        case .mode: SettingHelp("`on`, `report` or `off`", default: "`report`")
         case .kinds:
             SettingHelp("the kinds of records to heal: `contacts`, `dialogs`, `gateways` and `cache`", default: "all")
         case .restore:

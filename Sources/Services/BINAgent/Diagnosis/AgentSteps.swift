@@ -259,7 +259,7 @@ struct AgentSteps: Sendable {
         guard state.isStopped else {
             let next = [
                 "If this lasts, fix the cause. Each server needs an agent that heals, with the key and the loopback node.",
-                "Name a member that changes no records, such as a mirror, as 'heal: {readers: [ID]}'.",
+                "Name a member that changes no records, such as a mirror, as 'heal: {mode: on, readers: [ID]}'.",
             ]
             return Step(name: "heal", isActive: false, state: obstacle, next: next, cost: "none")
         }

@@ -33,7 +33,7 @@ struct LoopbackObstacle: Equatable, Sendable, CustomStringConvertible {
     var remedy: String? {
         switch cause {
         case .endangersCalls(.unknown):
-            "Run an agent with the same key beside each server, and name other members as 'heal: {readers: [ID]}'. "
+            "Run an agent with the same key beside each server, and name other members as 'heal: {mode: on, readers: [ID]}'. "
                 + "If this lasts, \(JoinVerdict.remedy). 'allow-dialog-sync: true' lets the node come up without evidence."
         case .endangersCalls: "On each server, \(JoinVerdict.remedy). The node then comes up by itself."
         case .endangersStop: "Run the server as opensips.service, or \(StopTraffic.remedy)."
