@@ -89,6 +89,9 @@ extension CaptureError.ForeignFormat: CustomStringConvertible {
             "the capture is in Kuznetzov's modified pcap format: convert it with editcap -F pcap"
         case .snoop: "the capture is in snoop format: convert it with editcap -F pcap"
         case .bareBIN: "this is a BIN packet or stream, not a capture file"
+        // The letters "tcpd".
+        case .unknown(0x7463_7064):
+            "this begins with messages of tcpdump, as after a terminal: record again with -w FILE, or without a tty"
         case .unknown(let magic):
             "this is neither pcap nor pcapng: it begins with 0x" + [UInt8](littleEndian: magic.byteSwapped).hexadecimal
         }

@@ -84,18 +84,20 @@ public struct CaptureFileReader: ~Copyable, Sendable {
         self.window = window
     }
 
-    /// Also accepts an input that is compressed with gzip, xz, zstd or bzip2, and a ``HexDump``.
+    /// Also accepts an input that is compressed with gzip, xz, zstd or bzip2, a ``HexDump``, and bare packets.
     package init(decompressing input: consuming ByteInput) throws(CaptureError) {
         var window = ByteWindow(input)
         guard try window.fill(4) else { throw .empty }
-        let compression = Compression(magic: window.bytes.uint32(uncheckedAt: 0))
+        let magic = window.bytes.uint32(uncheckedAt: 0)
+        let compression = Compression(magic: magic)
         if let compression { try window.decompress(compression) }
-        if compression == nil, InputPreview.isText(window.bytes.extracting(first: 64).array[...]) {
-            let format = PCAPReader.foreignFormat(window.bytes.uint32(uncheckedAt: 0))
+        let isBare = compression == nil && magic == Framing.magic
+        if isBare || compression == nil && InputPreview.isText(window.bytes.extracting(first: 64).array[...]) {
             _ = try? window.fill(HexDump.sizeLimit)
-            guard window.count < HexDump.sizeLimit, let capture = HexDump.capture(from: window.bytes.array) else {
-                throw .notACapture(format)
-            }
+            guard window.count < HexDump.sizeLimit,
+                let capture = isBare
+                    ? HexDump.capture(of: [window.bytes.array]) : HexDump.capture(from: window.bytes.array)
+            else { throw .notACapture(PCAPReader.foreignFormat(magic)) }
             window = ByteWindow(ByteInput(bytes: capture))
         }
         let reader = try CaptureFileReader.begin(&window)

@@ -82,6 +82,9 @@ package struct CaptureFiles: ~Copyable, Sendable {
         }
         guard let file = waiting.popLast(), let frame = file.frame else {
             finish(into: &sink)
+            if let error = exchange(&assembler.unreadFrames, with: UnreadFrames()).failure(in: name) {
+                throw CaptureSet.Failure(file: name, error: error)
+            }
             return false
         }
         current = file
@@ -149,6 +152,7 @@ package struct CaptureFiles: ~Copyable, Sendable {
         weight -= file.weight
         guard var assembler = file.assembler.take() else { return }
         assembler.finish(into: &sink)
+        self.assembler.unreadFrames.add(assembler.unreadFrames)
         others.frames += assembler.counters.frames
         others.packets += assembler.counters.packets + assembler.counters.refused
     }

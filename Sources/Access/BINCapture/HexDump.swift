@@ -8,7 +8,10 @@ package enum HexDump {
     /// Returns a pcap file with the frames or BIN packets of a dump; nil if it has no BIN packet.
     ///
     /// A dump has no times. Packets without an IP header get the addresses 192.0.2.1 and 192.0.2.2.
-    package static func capture(from text: [UInt8]) -> [UInt8]? {
+    package static func capture(from text: [UInt8]) -> [UInt8]? { capture(of: blocks(in: text)) }
+
+    /// Returns the same for the bytes of each frame or stream.
+    static func capture(of blocks: [[UInt8]]) -> [UInt8]? {
         var options = CaptureFileWriter.Options()
         options.linkType = .rawIP
         var (writer, hasPacket) = (CaptureFileWriter(options), false)
@@ -16,14 +19,14 @@ package enum HexDump {
             time: CaptureTime(nanosecondsSinceEpoch: 0), transport: .tcp,
             source: IPEndpoint(IPAddress(192, 0, 2, 1), port: 49152),
             destination: IPEndpoint(IPAddress(192, 0, 2, 2), port: 5555))
-        for var block in blocks(in: text) {
+        for var block in blocks {
             // hexdump and od -x print words in the order of the machine.
             if block.starts(with: "4PKC".utf8) {
                 for index in stride(from: 1, to: block.count, by: 2) { block.swapAt(index - 1, index) }
             }
             let start = block.firstRange(of: "P4CK".utf8)?.lowerBound
             hasPacket = hasPacket || start != nil
-            if let offset = [0, 14, 16, 20].first(where: { isIPPacket(block.dropFirst($0)) }) {
+            if start != 0, let offset = [0, 14, 16, 20].first(where: { isIPPacket(block.dropFirst($0)) }) {
                 let frame = Array(block[offset...])
                 writer.append(frame: unsafe frame.span.bytes, originalLength: frame.count, at: origin.time)
             } else if let start {

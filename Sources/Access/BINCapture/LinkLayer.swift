@@ -15,7 +15,7 @@ enum LinkLayer {
         /// An IP packet that begins at `offset`.
         case internetProtocol(offset: Int)
         /// Another protocol, such as ARP.
-        case other
+        case other(etherType: UInt16? = nil)
         /// The frame is too short for its headers.
         case tooShort
         case unknownLinkType
@@ -23,7 +23,7 @@ enum LinkLayer {
 
     static let ipv4: UInt16 = 0x0800
     static let ipv6: UInt16 = 0x86DD
-    /// The maximum number of VLAN tags. Real frames have one or two.
+    /// The maximum number of tags and labels. Real frames have one or two.
     private static let mostTags = 8
 
     static func content(of frame: RawSpan, linkType: LinkType) -> Content {
@@ -40,7 +40,7 @@ enum LinkLayer {
         }
     }
 
-    /// Reads the EtherType at `offset`, and skips VLAN tags (802.1Q, 802.1ad).
+    /// Reads the EtherType at `offset`, and skips the tags of VLANs and of port extenders, PPPoE and MPLS.
     /// - Parameter start: the end of the link-layer header; nil if the header ends with the EtherType.
     static func etherType(_ frame: RawSpan, at offset: Int, then start: Int? = nil) -> Content {
         guard frame.byteCount >= offset + 2 else { return .tooShort }
@@ -54,11 +54,28 @@ enum LinkLayer {
                 guard frame.byteCount >= position + 4 else { return .tooShort }
                 type = frame.uint16(bigEndianAt: position + 2)
                 position += 4
+            // VN-Tag, and the E-Tag of 802.1BR.
+            case 0x8926, 0x893F:
+                position += type == 0x8926 ? 6 : 8
+                guard frame.byteCount >= position else { return .tooShort }
+                type = frame.uint16(bigEndianAt: position - 2)
+            // A session of PPPoE.
+            case 0x8864:
+                guard frame.byteCount >= position + 8 else { return .tooShort }
+                let hasIP = [0x21, 0x57].contains(frame.uint16(bigEndianAt: position + 6))
+                return hasIP ? .internetProtocol(offset: position + 8) : .other(etherType: type)
+            // A label of MPLS. Only the first byte after the last one tells what follows.
+            case 0x8847:
+                position += 4
+                guard frame.byteCount > position else { return .tooShort }
+                guard frame.uint8(uncheckedAt: position - 2) & 1 == 1 else { continue }
+                let hasIP = [4, 6].contains(frame.uint8(uncheckedAt: position) >> 4)
+                return hasIP ? .internetProtocol(offset: position) : .other(etherType: type)
             default:
-                return .other
+                return .other(etherType: type)
             }
         }
-        return .other
+        return .other(etherType: type)
     }
 
     /// Finds the payload among the attributes of an NFLOG frame. They have the byte order of the capturing machine.
@@ -75,7 +92,7 @@ enum LinkLayer {
             guard length >= 4 else { return .tooShort }
             position += (length + 3) & ~3
         }
-        return .other
+        return .other()
     }
 
     /// Reads the address family of a loopback frame, in either byte order. Each BSD has its own number for IPv6.
@@ -84,7 +101,7 @@ enum LinkLayer {
         let family = frame.uint32(uncheckedAt: 0)
         switch family > 0xFFFF ? family.byteSwapped : family {
         case 2, 10, 24, 28, 30: return .internetProtocol(offset: 4)
-        default: return .other
+        default: return .other()
         }
     }
 }

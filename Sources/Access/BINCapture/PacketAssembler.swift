@@ -12,6 +12,7 @@ public struct PacketAssembler: Sendable {
     private var context: StreamContext
     /// Whether the frames come from several files. Equal datagrams are then copies, even without an identification.
     var joinsFiles = false
+    var unreadFrames = UnreadFrames()
 
     /// Selects the connections without BIN packets whose events reach the sink; nil for all.
     var services: ServiceFilter? {
@@ -55,9 +56,13 @@ public struct PacketAssembler: Sendable {
                 return
             }
             receive(packet, in: frame, depth: 0, &sink)
-        case .other: context.counters.framesOfOtherProtocols += 1
+        case .other(let etherType):
+            context.counters.framesOfOtherProtocols += 1
+            unreadFrames.note(frame, behind: etherType.map { "EtherType 0x\(String($0, radix: 16))" } ?? "protocol")
         case .tooShort: context.counters.damagedFrames += 1
-        case .unknownLinkType: context.counters.framesOfUnknownLinkType += 1
+        case .unknownLinkType:
+            context.counters.framesOfUnknownLinkType += 1
+            unreadFrames.note(frame, behind: "link type \(linkType.rawValue)")
         }
     }
 

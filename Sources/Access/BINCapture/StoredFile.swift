@@ -36,11 +36,13 @@ final class StoredFile: Sendable {
         _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         do throws(CaptureError) {
             var window = ByteWindow(try ByteInput(path: path))
-            // Another format is refused at once, and a text when it is too long for a dump, because the pipe may never end.
+            // Another format is refused at once, and a text or bare packets when they are too long, because the pipe may never end.
             let magic = try window.fill(4) ? window.bytes.uint32(uncheckedAt: 0) : nil
             let isText = InputPreview.isText(window.bytes.extracting(first: 64).array[...])
             while try window.fill(1) {
-                if let magic, !isText || window.offset > HexDump.sizeLimit { try CaptureFileReader.checkFormat(magic) }
+                if let magic, !(isText || magic == Framing.magic) || window.offset > HexDump.sizeLimit {
+                    try CaptureFileReader.checkFormat(magic)
+                }
                 // Safe: the kernel reads the bytes only during the call.
                 let count = unsafe window.bytes.withUnsafeBytes { unsafe write(descriptor, $0.baseAddress, $0.count) }
                 if count < 0, errno == EINTR { continue }

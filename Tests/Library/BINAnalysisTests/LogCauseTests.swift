@@ -98,6 +98,9 @@ private func kinds(_ lines: [String]) -> [String] { findings(lines).map { "\($0.
             "[9] CRITICAL:core:handle_worker: dead child 3 (EOF received), pid 7",
             "[1] INFO:core:handle_sigs: child process 7 exited by a signal 11",
             "Mar  4 09:15:03 sip kernel: [12.5] opensips[7]: segfault at 8 ip 0 sp 0 error 4",
+            "[Thu Mar  4 09:15:03 2027] opensips[7]: segfault at 8 ip 0 sp 0 error 4",
+            "[   12.5] traps: opensips[7] general protection fault ip:7f sp:7f error:0",
+            "       Message: Process 7 (opensips) of user 110 dumped core.",
             "Mar  4 09:15:03 sip systemd[1]: opensips.service: Main process exited, code=dumped, status=11/SEGV",
         ]
         #expect(kinds(lines) == ["critical server-crash"])

@@ -118,6 +118,16 @@ private struct Sink: PacketSink {
             time = now
             observers.note(.time(now))
         }
+        guard Envelope.isEnvelope(header, bytes) else { return change(bytes, header, from: origin) }
+        var opener = EnvelopeOpener()
+        do throws(WireError) {
+            try opener.open(bytes, header) { change($0, $1, from: origin) }
+        } catch {
+            noteLoss(origin)
+        }
+    }
+
+    private mutating func change(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         guard let packet = try? OpenedPacket(bytes, header), cluster == nil || packet.cluster == cluster else { return }
         let receiver = packet.routing.map { Int($0.destination) } ?? origin.destination.hashValue
         guard copies.isFirst(bytes.extracting(droppingLast: packet.routing == nil ? 0 : 4), to: receiver) else {

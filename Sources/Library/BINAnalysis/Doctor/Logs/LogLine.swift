@@ -148,13 +148,27 @@ struct LogLine: Sendable {
 
     /// Reads what the kernel or systemd says about the server. Its origin is `host:kernel` or `host:systemd`.
     private static func readHost(_ bytes: [UInt8], _ prefix: LogPrefix) -> Reading? {
-        guard let program = prefix.program, program == "kernel" || program.hasPrefix("systemd") else { return nil }
+        guard let program = unnamedWriter(of: bytes, prefix) ?? prefix.program,
+            program == "kernel" || program.hasPrefix("systemd")
+        else { return nil }
         let names = ["opensips.service", "opensips[", "(opensips)"]
         guard names.contains(where: { bytes.contains($0.utf8) }) else { return .otherProgram }
         let origin = program == "kernel" ? "host:kernel" : "host:systemd"
         var line = LogLine(.info, origin, process: nil, text: bytes[...], source: bytes[...])
         line.provesServer = true
         return .message(line)
+    }
+
+    /// Returns the writer of a line about a crash in the output of `dmesg` or `coredumpctl info`, which does not name it.
+    private static func unnamedWriter(of bytes: [UInt8], _ prefix: LogPrefix) -> String? {
+        guard let end = prefix.end else {
+            guard bytes.contains("(opensips)".utf8) else { return nil }
+            return bytes.contains("Killed process".utf8)
+                ? "kernel" : bytes.contains("dumped core".utf8) ? "systemd" : nil
+        }
+        // The line begins with the name of the process that has crashed.
+        let isCrash = [" segfault at ", " general protection"].contains { bytes[end...].starts(with: $0.utf8) }
+        return isCrash && prefix.isOfServer ? "kernel" : nil
     }
 
     /// The line for a finding, without the login of a URL and without anything after the name of a secret.
