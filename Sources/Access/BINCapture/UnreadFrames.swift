@@ -6,10 +6,12 @@ struct UnreadFrames: Sendable {
     /// The header of the first one.
     private var header = ""
 
-    private static let magic = SearchedText("P4CK")
-
     mutating func note(_ frame: RawSpan, behind header: @autoclosure () -> String) {
-        guard Self.magic.isFound(in: frame) else { return }
+        // The high bytes of the length keep encrypted frames from matching by chance.
+        let hasPacket = (0..<max(frame.byteCount - 7, 0)).contains {
+            frame.uint32(uncheckedAt: $0) == Framing.magic && frame.uint16(bigEndianAt: $0 + 6) == 0
+        }
+        guard hasPacket else { return }
         if count == 0 { self.header = header() }
         count += 1
     }

@@ -200,7 +200,9 @@ public struct PacketFilter: Sendable {
                 (number, clock) = (nanoseconds, zone)
             }
             var values: [FieldForm: [FormValue]] = [:]
-            for form in keys.forms[key] ?? [] { values[form] = alternatives.compactMap { FormValue($0, as: form) } }
+            for form in keys.forms[key] ?? [] {
+                values[form] = alternatives.compactMap { FormValue(typed: $0, as: form) }
+            }
             let isOrdered = number != nil || key != "time" && values.values.joined().contains { $0.number != nil }
             if !isOrdered, key == "time" || [.less, .greater, .atLeast, .atMost].contains(comparison) {
                 throw SyntaxError(

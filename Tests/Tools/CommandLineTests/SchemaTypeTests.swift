@@ -164,6 +164,22 @@ import Testing
         "limits":{}}}
         """
 
+    @Test(arguments: [
+        (#""2027-01-15T08:00:00.25Z""#, #""2027-03-01""#, #""20270301""#), (#""hour":0"#, #""hour":7"#, #""hour":"7""#),
+    ])
+    func `another spelling gives the same packet`(field: String, usual: String, other: String) async throws {
+        let expected = try await convert(Self.handWritten.replacing(field, with: usual), schema).bytes
+        #expect(try await convert(Self.handWritten.replacing(field, with: other), schema).bytes == expected)
+        #expect(!expected.isEmpty)
+    }
+
+    @Test func `a line with more elements than any packet is refused unread`() async throws {
+        let list = "[[0\(String(repeating: ",0", count: 600_000))]]"
+        let errors = try await convert(Self.handWritten.replacing(#""matrix":[]"#, with: #""matrix":\#(list)"#), schema)
+            .errors
+        #expect(errors.contains("more elements than a packet can hold"), "\(errors)")
+    }
+
     @Test func `send takes values as people write them`() async throws {
         let path = try await record(count: 1) {
             let sent = try await Tool.run(["send", "-", "--to", $0] + schema, input: Data(Self.handWritten.utf8))
@@ -181,6 +197,8 @@ import Testing
         (#""share":0.1"#, #""share":"cheap""#, "field share: it needs a number in its range"),
         ("2027-01-15T", "2027-02-30T", "field at: it needs seconds since 1970"),
         (#""2027-01-15T08:00:00.25Z""#, "1800000000250", "field at: it needs seconds since 1970 (not milliseconds)"),
+        (#""2027-01-15T08:00:00.25Z""#, #""2027""#, "field at: it needs seconds since 1970"),
+        (#""price":3"#, #""price":NaN"#, "NaN needs quotes"),
         ("0E0F", "0E", "field id: it needs a UUID"),
         (#""postpaid""#, #""gold""#, "field plan: it needs a whole number, or the name of a case"),
         (#""matrix":[]"#, #""matrix":[1]"#, "field matrix: it needs a list, not 1"),

@@ -23,19 +23,17 @@ extension JSONFields: FormSource {
     package func records(_ field: FieldLabel) -> [any FieldSource]? {
         let name = field.name.description
         func element(_ value: JSONValue) -> JSONFields { JSONFields(.object([(name, value)]), composer) }
-        func entry(_ key: JSONValue, _ value: JSONValue, isMember: Bool) -> JSONFields {
-            var entry = JSONFields(.object([(name + "Key", key), (name, value)]), composer)
-            entry.quotedKey = isMember ? name + "Key" : nil
-            return entry
+        func entry(_ key: JSONValue, _ value: JSONValue) -> JSONFields {
+            JSONFields(.object([(name + "Key", key), (name, value)]), composer)
         }
         switch field.form {
         case .optional: return value(name, "a value or null").map { $0 == .null ? [] : [element($0)] }
         case .list: return value(name, "a list")?.array?.map(element)
         default:
             let value = value(name, #"an object, or a list of {"key":…,"value":…}"#)
-            if case .object(let members)? = value { return members.map { entry(.string($0), $1, isMember: true) } }
+            if case .object(let members)? = value { return members.map { entry(.string($0), $1) } }
             let entries = value?.array?.compactMap { pair in
-                pair["key"].flatMap { key in pair["value"].map { entry(key, $0, isMember: false) } }
+                pair["key"].flatMap { key in pair["value"].map { entry(key, $0) } }
             }
             return entries?.count == value?.array?.count ? entries : nil
         }
@@ -51,7 +49,8 @@ extension JSONFields: FormSource {
             }
         let value = value(field.name.description, expected)
         switch value {
-        case .number(let text)?, .string(let text)?: return FormValue(text, as: field.form)?.bytes
+        case .number(let text)?: return FormValue(text, as: field.form)?.bytes
+        case .string(let text)?: return FormValue(typed: text, as: field.form)?.bytes
         default: return value?.bytes.flatMap { $0.count == size ? $0 : nil }
         }
     }

@@ -5,8 +5,6 @@ import BINWire
 package struct JSONFields: FieldSource {
     private let object: JSONValue
     let composer: PacketComposer
-    /// The key of a dictionary that was the name of a member, so that an integer has quotes.
-    var quotedKey: String?
 
     /// - Parameter composer: composes packets that are nested in fields.
     package init(_ object: JSONValue, _ composer: PacketComposer) {
@@ -29,7 +27,8 @@ package struct JSONFields: FieldSource {
         let kind: StaticString =
             meaning.flagNames == nil ? "a whole number in its range" : "a number or a list of known flags"
         guard var value = value(name, kind) else { return nil }
-        if name == quotedKey, let digits = value.string { value = .number(digits) }
+        // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
+        if let digits = value.string { value = .number(digits) }
         if let names = meaning.flagNames, let array = value.array {
             let strings = array.compactMap(\.string)
             guard strings.count == array.count else { return nil }

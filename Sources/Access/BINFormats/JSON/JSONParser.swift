@@ -63,6 +63,7 @@ package enum JSONParser {
         case "false": return .bool(false)
         case "null": return .null
         case _ where isNumber(word): return .number(word)
+        case "NaN", "Infinity", "-Infinity": throw JSONError(offset: start, reason: "\(word) needs quotes in JSON")
         default: throw JSONError(offset: start, reason: "expected a value")
         }
     }

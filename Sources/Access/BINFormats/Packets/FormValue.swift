@@ -55,6 +55,17 @@ package enum FormValue {
         }
     }
 
+    /// Parses a value that a person has typed. A date of few digits is a day, such as 20270301, and no second of 1970.
+    package init?(typed text: String, as form: FieldForm) {
+        let isDay = form == .date && (2...8).contains(text.count) && text.utf8.allSatisfy((48...57).contains)
+        guard isDay else {
+            self.init(text, as: form)
+            return
+        }
+        guard text.count == 8 else { return nil }
+        self.init("\(text.prefix(4))-\(text.dropFirst(4).prefix(2))-\(text.suffix(2))", as: form)
+    }
+
     /// The content of the field's string.
     var bytes: [UInt8] {
         switch self {

@@ -1,5 +1,6 @@
 package import BINCapture
 package import BINMessages
+import BINWire
 
 /// Reads packets from a file of JSON lines, as `inspect --json` prints them. Objects may also be indented.
 package final class PacketLines {
@@ -9,6 +10,9 @@ package final class PacketLines {
 
     /// The maximum length of a line in MB. The JSON of the largest packet is far shorter.
     package static let megabytes = 16
+
+    /// The maximum number of commas in a line. A value in memory takes a hundred times the space of its text.
+    private static let commaLimit = 8 * Framing.maximumLength
 
     private let composer: PacketComposer
     private var lines: JSONLines
@@ -36,6 +40,9 @@ package final class PacketLines {
         case nil: return nil
         case .tooLong?: throw problem("the JSON value is longer than \(Self.megabytes) MB, which no packet needs")
         case .notText?: throw problem("the input is binary or UTF-16, but JSON lines in UTF-8 are expected")
+        case .text(let text)?
+        where text.count > Self.commaLimit && text.count(where: { $0 == UInt8(ascii: ",") }) > Self.commaLimit:
+            throw problem("the JSON value has more elements than a packet can hold")
         case .text(let text)?:
             do {
                 return try composer.composeAll(try JSONParser.parse(text))
