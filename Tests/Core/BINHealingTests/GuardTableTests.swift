@@ -31,6 +31,10 @@ import Testing
             "refreshed": { $0.register(Pair.contact("alice", cseq: 2)) },
             "rebooted": { $0.register(Pair.contact("alice", callID: "new")) }, "desk": { $0.register(desk) },
             "at-5": { $0.register(twin(at: 5)) }, "at-9": { $0.register(twin(at: 9)) },
+            "synced": { server in
+                let version = server.register(twin(at: 9)).first.flatMap(Pair.packets.version)
+                return [version.flatMap { Pair.packets.packet(storingContact: $0, by: .names) } ?? []]
+            },
             "moved": { server in
                 _ = server.register(Pair.contact("alice"))
                 return server.register(Pair.contact("alice", callID: "new"))

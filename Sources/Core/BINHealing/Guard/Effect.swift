@@ -33,7 +33,8 @@ struct Effect {
         let storesContact = kind == .contact && !removes
         let removesFromSameAoR = other.removes && other.key.group == key.group
         guard storesContact, removesFromSameAoR else { return false }
-        let replacesTwins = part.source.replacesTwins(keepsTwins: keepsTwins)
+        // A contact from a sync does not tell how its registration was matched.
+        let replacesTwins = keepsTwins == false || part.source.replacesTwins(keepsTwins: keepsTwins)
         return other.key == key || replacesTwins && format.areTwins(part.source, other.part.source)
     }
 

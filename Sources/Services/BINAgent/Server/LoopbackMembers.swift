@@ -246,6 +246,8 @@ final class LoopbackMembers: SourceObserver {
                         tasks.addTask { try? await source.run() }
                         tasks.addTask { await self.comeUpAlone(source, in: cluster) }
                         tasks.addTask { await self.tellStartingPeers(of: server.id, in: cluster) }
+                        // The changes until the next listing would reach no log.
+                        verdictNeeds.ring()
                         continue
                     }
                     let listing = server.clusters[cluster] ?? ClusterListing()
