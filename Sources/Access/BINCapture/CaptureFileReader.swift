@@ -1,3 +1,5 @@
+import BINWire
+
 /// The link-layer format of captured frames, by its number in pcap files.
 @frozen
 public struct LinkType: RawRepresentable, Hashable, Sendable, BitwiseCopyable {

@@ -41,9 +41,9 @@ import Testing
     @Test(arguments: ["inspect", "contacts", "doctor", "watch"])
     func `packets behind an unknown header are named, with status 1`(command: String) async throws {
         var file = CaptureFileWriter()
-        let packets = try inserts()
-        try file.append(packets[0].span.bytes, from: origin)
-        let frame = [UInt8](repeating: 1, count: 12) + [0x88, 0xB5] + packets[1]
+        let packet = try #require(try inserts().first)
+        try file.append(packet.span.bytes, from: origin)
+        let frame = [UInt8](repeating: 1, count: 12) + [0x88, 0xB5] + packet
         file.append(frame: frame.span.bytes, originalLength: frame.count, at: origin.time)
         let result = try await Tool.run([command, "-"], input: Data(file.takeBytes()))
         #expect(result.status == 1)

@@ -57,7 +57,7 @@ package enum FormValue {
 
     /// Parses a value that a person has typed. A date of few digits is a day, such as 20270301, and no second of 1970.
     package init?(typed text: String, as form: FieldForm) {
-        let isDay = form == .date && (2...8).contains(text.count) && text.utf8.allSatisfy((48...57).contains)
+        let isDay = form == .date && (2...8).contains(text.count) && text.utf8.allSatisfy { (48...57).contains($0) }
         guard isDay else {
             self.init(text, as: form)
             return

@@ -1,4 +1,5 @@
 import BINCapture
+import BINFormats
 import BINWire
 import LibC
 
