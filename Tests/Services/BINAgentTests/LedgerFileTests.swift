@@ -49,6 +49,9 @@
             #expect(healer.status.size.entries == 15)
             healer.tick(links: [:], serverStart: "later", at: now)
             healer.note(tags: [], among: [])
+            var traits = ServerTraits()
+            traits.keepsTwins = false
+            healer.note(traits)
             let repairs = healer.repairs(limit: 100, at: now)
             let stored = repairs.filter { $0.action == .store }.map(\.subject.kind)
             #expect(stored.count { $0 == .contact } == 5 && stored.count { $0 == .dialog } == 3)

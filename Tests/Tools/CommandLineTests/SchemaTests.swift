@@ -79,6 +79,7 @@ import Testing
         }
         func converted(_ filter: String, replacing edit: (String, String) = ("CHF", "CHF")) async throws -> Data? {
             let lines = try await Tool.run(["inspect", "--json", "-f", filter, path] + schema).output
+            try? FileManager.default.removeItem(atPath: "\(folder)/raw")
             let words = ["convert", "-", "--raw", "\(folder)/raw"] + schema
             #expect(try await Tool.run(words, input: Data(lines.replacing(edit.0, with: edit.1).utf8)).errors == "")
             return FileManager.default.contents(atPath: "\(folder)/raw")
