@@ -162,7 +162,8 @@ struct WriteAudit {
     /// Returns the servers of which one must have the state.
     private static func witnesses(of record: Record, _ repair: Repair, at host: Int, _ view: Moment) -> [Int] {
         let peers = view.site.hosts.filter { peer in
-            let loadsRecord = if case .contact = record { view.site.hasSQL } else { false }
+            // A server has its gateways from its table, also while it waits for a sync of other records.
+            let loadsRecord = if case .contact = record { view.site.hasSQL } else { record.isGateway }
             return peer != host && view.site.hears(host, peer) && (view.isSynced[peer] || loadsRecord)
         }
         // The agent of a serving server follows the origin.
