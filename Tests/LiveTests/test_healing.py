@@ -217,7 +217,7 @@ def test_phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
 
 def test_a_log_is_saved_again_after_a_full_disk(cluster):
     def is_unsaved():
-        return any("log is not saved" in spot for spot in get(1, "/v1/findings")["notChecked"])
+        return any("cannot save its log" in found["summary"] for found in get(1, "/v1/findings")["findings"])
 
     started, folder = begin(cluster), cluster.directory / "state1"
     started[0].stop()
