@@ -306,8 +306,9 @@ def test_a_newer_log_is_kept(cluster):
     cluster.agent(1)
 
     def is_only_limit():
-        spots = get(1, "/v1/findings")["notChecked"]
-        return len(spots) == 1 and "version 3" in spots[0] and not healing_problem(1)
+        report = get(1, "/v1/findings")
+        is_named = any("version 3" in found["summary"] for found in report["findings"])
+        return is_named and not report["notChecked"] and not healing_problem(1)
 
     time.sleep(3)
     wait("the agent heals from a sync, and names the file", is_only_limit, 90)
