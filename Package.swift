@@ -111,7 +111,7 @@ let access = [
     module(
         "Access/BINTransport",
         [
-            "BINWire", "Scheduling", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
+            "BINWire", "Scheduling", "CEpoll", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
             .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
             .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
             .logging, .metrics, .lifecycle,
@@ -179,6 +179,7 @@ let support =
         module("Support/SQLiteFile", ["LibC", .target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
         .systemLibrary(
             name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CEpoll", path: "Sources/Support/CEpoll"),
     ]
     + ["CHiredis", "CMalloc", "CSodium", "CSQLite", "CYAML"].map {
         .systemLibrary(name: $0, path: "Sources/Support/\($0)")
@@ -212,7 +213,7 @@ let checks = [
     tests("Library/BINAnalysisTests", ["BINAnalysis"]),
     tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb", "StandIns"]),
     tests("Services/BINServicesTests", ["BINServices", "StandIns"]),
-    tests("Services/BINAgentTests", ["BINAgent"]),
+    tests("Services/BINAgentTests", ["BINAgent"], data: ["rights.txt"]),
     tests("Services/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
     tests("Services/BINWebTests", ["BINServices"]),
     tests("Services/BINMirrorTests", ["BINMirror", "StandIns"]),

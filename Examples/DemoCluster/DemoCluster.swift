@@ -1,4 +1,5 @@
 import BINFormats
+import BINHTTPClient
 import BINTransport
 import BINWeb
 import BINWire
@@ -8,6 +9,13 @@ import UnixSignals
 
 /// Shows real agents beside simulated servers. Agent N serves its page and its API at 127.0.0.N.
 @main enum DemoCluster {
+    /// The records are invented, so requests need no token.
+    private static func opened(_ request: HTTPRequest) -> HTTPRequest {
+        var request = request
+        request.has = { $0 <= .write }
+        return request
+    }
+
     static func main() async {
         signal(SIGPIPE, SIG_IGN)
         let arguments = CommandLine.arguments.dropFirst()
@@ -19,7 +27,7 @@ import UnixSignals
         for node in Tour.nodes {
             let address = HostAndPort("127.0.0.\(node)", Int(port))
             do {
-                listeners.append(try await .bind(.init(address)) { await tour.respond(to: $0, at: node) })
+                listeners.append(try await .bind(.init(address)) { await tour.respond(to: opened($0), at: node) })
             } catch {
                 fail("cannot listen at \(address): \(SocketFailure(error)); try 'make demo-cluster PORT=5590'")
             }

@@ -46,7 +46,7 @@ spec:
             - {name: keys, mountPath: /run/secrets/gossip}
       volumes:
         - {name: config, configMap: {name: failover}}
-        - {name: keys, secret: {secretName: gossip}}
+        - {name: keys, secret: {secretName: gossip, defaultMode: 0440}}
 ---
 # Gives the witness a name. Kubernetes updates its address.
 apiVersion: v1
@@ -81,7 +81,7 @@ spec:
             - {name: keys, mountPath: /run/secrets/gossip}
       volumes:
         - {name: config, configMap: {name: failover}}
-        - {name: keys, secret: {secretName: gossip}}
+        - {name: keys, secret: {secretName: gossip, defaultMode: 0440}}
 ---
 # OpenSIPS remembers the address of each node, and ignores a node that returns from another one. The mirror therefore takes an id
 # that belongs to its address. Servers with a database do not accept new ids: give the mirror host networking and a row there.

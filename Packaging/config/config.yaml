@@ -5,7 +5,8 @@
 cluster: 1
 
 # The agent: 'opensips-bin agent setup' adds its settings at the end, and 'opensips-bin agent validate' checks them.
-# It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
+# It uses the files gossip.keys, token and read-token of this folder if they exist.
+# If you add a password or the URL of a webhook, run 'chmod o=' on this file.
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
 #heal: on                           # needs the key, and the loopback node

@@ -1,10 +1,13 @@
 import BINWire
 
 extension LinkType {
+    /// Whether this is a type of Linux's interface `any`.
+    var isOfAllInterfaces: Bool { self == .linuxCooked || self == .linuxCooked2 }
+
     /// Returns whether Linux has marked a frame as addressed to another host. Only frames of the interface `any` tell that.
     package func isForOtherHost(_ frame: RawSpan) -> Bool {
         let otherHost: UInt8 = 3
-        guard self == .linuxCooked || self == .linuxCooked2, frame.byteCount >= 16 else { return false }
+        guard isOfAllInterfaces, frame.byteCount >= 16 else { return false }
         return frame.uint8(uncheckedAt: self == .linuxCooked ? 1 : 10) == otherHost
     }
 }

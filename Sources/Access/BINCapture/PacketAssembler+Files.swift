@@ -34,6 +34,8 @@ extension PacketAssembler {
         _ frame: CapturedFrame, of reader: borrowing CaptureFileReader, at time: CaptureTime,
         into sink: inout some PacketSink
     ) {
+        // The next frame of a pipe may take long.
+        looksAhead = reader.totalBytes != nil
         receive(
             frame: reader.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength, at: time,
             into: &sink)

@@ -1,7 +1,7 @@
 package import BINWire
 
 /// Extracts BIN packets from captured frames, even if IP packets are fragmented, or TCP segments are lost, repeated or
-/// reordered. It looks into tunnels, and ignores the copies of a frame that was captured at several places.
+/// reordered. It looks into tunnels, and ignores the copies of a frame that was captured at several places, also before and after NAT.
 ///
 /// A stream or datagram is recognised by its first bytes, `P4CK`. If the start of a stream was not captured, a
 /// plausible packet header is enough. Other traffic is counted and ignored.
@@ -12,7 +12,18 @@ public struct PacketAssembler: Sendable {
     private var context: StreamContext
     /// Whether the frames come from several files. Equal datagrams are then copies, even without an identification.
     var joinsFiles = false
+    /// Whether a frame may wait for the next one, as it may in a file.
+    var looksAhead = false
     var unreadFrames = UnreadFrames()
+    /// Whether the present frame is of Linux's interface `any`.
+    private var seesAllInterfaces = false
+    private var translated = TranslatedFlows<KeptFrame>()
+
+    private struct KeptFrame {
+        let bytes: [UInt8]
+        let packet: InternetPacket
+        let origin: PacketOrigin
+    }
 
     /// Selects the connections without BIN packets whose events reach the sink; nil for all.
     var services: ServiceFilter? {
@@ -49,6 +60,7 @@ public struct PacketAssembler: Sendable {
         context.counters.frames += 1
         context.counters.frameBytes &+= UInt64(frame.byteCount)
         context.origin.time = time
+        seesAllInterfaces = linkType.isOfAllInterfaces
         switch LinkLayer.content(of: frame, linkType: linkType) {
         case .internetProtocol(let offset):
             guard let packet = InternetPacket(frame, at: offset) else {
@@ -73,6 +85,7 @@ public struct PacketAssembler: Sendable {
 
     /// Ends the capture: reports incomplete packets and lost bytes of all streams.
     public mutating func finish(into sink: inout some PacketSink) {
+        receive(translated.release(), &sink)
         context.origin.transport = .tcp
         streams.finish(&context, &sink)
     }
@@ -118,6 +131,30 @@ public struct PacketAssembler: Sendable {
         if let ports, !ports.contains(sourcePort), !ports.contains(destinationPort) { return }
         context.origin.source = IPEndpoint(packet.source, port: sourcePort)
         context.origin.destination = IPEndpoint(packet.destination, port: destinationPort)
+        if seesAllInterfaces {
+            let (origin, looksAhead) = (context.origin, looksAhead)
+            let flow = TCPReassembly.Key(source: origin.source, destination: origin.destination)
+            let (earlier, passes) = translated.admit(flow, at: origin.time) {
+                Fingerprint(untranslated: packet, in: frame)
+            } keep: {
+                looksAhead ? KeptFrame(bytes: frame.array, packet: packet, origin: origin) : nil
+            }
+            receive(earlier, &sink)
+            guard passes else { return }
+        }
+        receivePayload(of: packet, in: frame, &sink)
+    }
+
+    private mutating func receive(_ frames: [KeptFrame], _ sink: inout some PacketSink) {
+        for frame in frames {
+            let present = exchange(&context.origin, with: frame.origin)
+            unsafe receivePayload(of: frame.packet, in: frame.bytes.span.bytes, &sink)
+            context.origin = present
+        }
+    }
+
+    /// Processes a segment or a datagram whose addresses are in the context.
+    private mutating func receivePayload(of packet: InternetPacket, in frame: RawSpan, _ sink: inout some PacketSink) {
         if packet.transport == 17 {
             context.origin.transport = .udp
             receiveDatagram(packet, in: frame, &sink)

@@ -1,5 +1,5 @@
 package import BINWire
-import LibC
+package import LibC
 
 /// The TCP sockets of this machine, as Linux lists them for every user.
 package struct SocketTable: Sendable {
@@ -56,6 +56,33 @@ package struct SocketTable: Sendable {
             return Socket(
                 local: local, remote: remote, isListening: state == listening, isEstablished: state == established,
                 blockedBytes: isBlocked ? waiting : 0, isDue: Self.number(words[9]) ?? 0 < 100)
+        }
+    }
+
+    /// Returns the user of the socket at one end of a connection; nil unless a process of this machine has it. This blocks.
+    package static func user(of local: IPEndpoint, connectedTo remote: IPEndpoint) -> uid_t? {
+        ["tcp", "tcp6"].lazy.compactMap { users(in: table($0)) { $0 == local && $1 == remote }.first }.first
+    }
+
+    /// Returns the users of all sockets that can send a datagram from an address of IPv4. This blocks.
+    package static func users(sendingFrom source: IPEndpoint) -> [uid_t] {
+        users(in: table("udp")) { local, _ in
+            local.port == source.port && (local.address == source.address || local.address == IPAddress(ipv4: 0))
+        }
+    }
+
+    private static func table(_ name: String) -> [UInt8] {
+        (try? WholeFile("/proc/net/\(name)").contents(upTo: 64 << 20)) ?? []
+    }
+
+    static func users(in text: [UInt8], where isMeant: (_ local: IPEndpoint, _ remote: IPEndpoint) -> Bool) -> [uid_t] {
+        text.split(separator: UInt8(ascii: "\n")).compactMap { line in
+            // The user and the inode are the twelfth and the fourteenth word. A closed socket has 0 for both.
+            let words = line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: ":") }
+            guard words.count > 13, let local = endpoint(words[1], words[2]), let remote = endpoint(words[3], words[4]),
+                isMeant(local, remote), !words[13].elementsEqual("0".utf8)
+            else { return nil }
+            return uid_t(String(decoding: words[11], as: UTF8.self))
         }
     }
 

@@ -47,7 +47,10 @@ package struct GossipClient: Sendable {
     package func followEvents(_ receive: (JSONValue) -> Bool) async throws {
         var isDone = false
         do {
-            try await call.follow(.GET, GossipRoute.events) { _, line in
+            try await call.follow(.GET, GossipRoute.events) { status, line in
+                guard status == .ok else {
+                    throw Failure(description: "\(address) refuses the request: \(line.prefix(200))")
+                }
                 guard line.hasPrefix("data: "), let event = try? JSONParser.parse(Array(line.utf8.dropFirst(6)))
                 else { return true }
                 isDone = !receive(event)
@@ -70,7 +73,7 @@ package struct GossipClient: Sendable {
     }
 
     private func notReached(_ error: any Error) -> any Error {
-        if error is CancellationError { return error }
+        if error is CancellationError || error is Failure { return error }
         return Failure(description: "no member of the gossip answers at \(address): \(error)\(hint)")
     }
 

@@ -1,5 +1,6 @@
 import BINTransport
 public import BINWire
+import LibC
 package import NIOCore
 public import NIOHTTP1
 import NIOPosix
@@ -41,11 +42,27 @@ public struct HTTPCall: Sendable {
     /// Creates the TLS handler of a connection; nil for plain HTTP.
     package var encryption: (@Sendable (any Channel) throws -> any ChannelHandler)?
 
+    /// The socket that is tried before the port.
+    private var control: ControlSocket?
+    private var usesPort = true
+
     private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
     public init(_ server: HostAndPort, timeout: Duration = .seconds(5)) {
         self.server = server
         self.timeout = timeout
+    }
+
+    /// Creates a client of one of our services. On the same machine it uses the control socket, also if the port has TLS.
+    package init(service: HostAndPort, timeout: Duration = .seconds(5)) {
+        self.init(service, timeout: timeout)
+        control = ControlSocket(of: service)
+    }
+
+    /// Creates a client that uses only a control socket.
+    package init(at socket: ControlSocket, timeout: Duration = .seconds(5)) {
+        self.init(HostAndPort("localhost", 80), timeout: timeout)
+        (control, usesPort) = (socket, false)
     }
 
     /// Sends a request and returns the complete response.
@@ -118,13 +135,19 @@ public struct HTTPCall: Sendable {
         ])
         if body != nil { headers.add(name: "content-type", value: type) }
         if let authorization { headers.add(name: "authorization", value: authorization) }
-        let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
+        var head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
         if let network = Current.runtime as? any HTTPNetwork {
             return try await network.exchange(head, body: body ?? [], with: server, take)
         }
         let connection: Connection
         do {
-            connection = try await connect()
+            if let local = try await connectLocally() {
+                connection = local
+                // Root needs no token there, and any user could be listening at that name.
+                if geteuid() == 0 { head.headers.remove(name: "authorization") }
+            } else {
+                connection = try await connect()
+            }
         } catch let error as CancellationError {
             throw error
         } catch {
@@ -138,26 +161,39 @@ public struct HTTPCall: Sendable {
         }
     }
 
-    private func connect() async throws -> Connection {
-        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(
-            TimeAmount(timeout))
-        @Sendable func prepare(_ channel: any Channel) -> EventLoopFuture<Connection> {
-            channel.eventLoop.makeCompletedFuture {
-                try channel.closeOnExec()
-                if let encryption {
-                    try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
-                }
-                try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                return try Connection(wrappingChannelSynchronously: channel)
+    private var bootstrap: ClientBootstrap {
+        ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(TimeAmount(timeout))
+    }
+
+    private func prepare(_ channel: any Channel, isLocal: Bool) -> EventLoopFuture<Connection> {
+        channel.eventLoop.makeCompletedFuture {
+            try channel.closeOnExec()
+            if let encryption, !isLocal {
+                try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
             }
+            try channel.pipeline.syncOperations.addHTTPClientHandlers()
+            return try Connection(wrappingChannelSynchronously: channel)
         }
+    }
+
+    /// Returns a connection to the control socket; nil if the port is to be used.
+    private func connectLocally() async throws -> Connection? {
+        guard let control else { return nil }
+        do {
+            return try await bootstrap.connect(unixDomainSocketPath: control.path) { prepare($0, isLocal: true) }
+        } catch  where usesPort {
+            return nil
+        }
+    }
+
+    private func connect() async throws -> Connection {
         // The resolver would use another thread, even for an IP address.
         if (0...65535).contains(server.port),
             let address = try? SocketAddress(ipAddress: server.host, port: server.port)
         {
-            return try await bootstrap.connect(to: address, channelInitializer: prepare)
+            return try await bootstrap.connect(to: address) { prepare($0, isLocal: false) }
         }
-        return try await bootstrap.connect(host: server.host, port: server.port, channelInitializer: prepare)
+        return try await bootstrap.connect(host: server.host, port: server.port) { prepare($0, isLocal: false) }
     }
 
     /// Returns why TLS has failed; nil for other errors.

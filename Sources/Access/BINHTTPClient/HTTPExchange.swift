@@ -13,6 +13,8 @@ public struct HTTPRequest: Sendable {
     public var body: [UInt8]
     /// The values of the header fields, by their names in lower case.
     public var headers: [String: String] = [:]
+    /// Returns whether the sender has a right. A listener sets this; a request of the process itself has all rights.
+    package var has: @Sendable (HTTPRight) async -> Bool = { _ in true }
 
     /// Returns the first value with this name in the query, or nil.
     public func value(_ name: String) -> String? { query.first { $0.name == name }?.value }

@@ -13,7 +13,7 @@ extension ManagementAddress.Web {
         #if TLS
             let options = TLSOptions(
                 certificateChain: try certificate.map(contents).map { .text($0) },
-                privateKey: try key.map(contents).map { .text($0) },
+                privateKey: try key.map(secret).map { .text($0) },
                 trustRoots: try trust.map(contents).map { .text($0) }, verification: .chainAndHost)
             do {
                 call.encryption = try options.clientHandlers(host: server.host)
@@ -29,8 +29,13 @@ extension ManagementAddress.Web {
 
     package func login() throws(ManagementError) -> (user: String, password: String)? {
         guard let user else { return nil }
-        let line = try passwordFile.map(contents)?.drop { $0 == "\u{FEFF}" }.prefix { !$0.isNewline }
+        let line = try passwordFile.map(secret)?.drop { $0 == "\u{FEFF}" }.prefix { !$0.isNewline }
         return (user, line.map(String.init) ?? password ?? "")
+    }
+
+    private func secret(in path: String) throws(ManagementError) -> String {
+        do { try WholeFile(path).requirePrivate("the secret") } catch { throw .refused(error.description) }
+        return try contents(of: path)
     }
 
     private func contents(of path: String) throws(ManagementError) -> String {

@@ -7,7 +7,8 @@ package struct AgentSettings: Hashable, Sendable {
     package var http: HostAndPort?
     package var keyFile: String?
     package var tokenFile: String?
-    /// Whether only requests that change something need the token.
+    package var readTokenFile: String?
+    /// Whether users of this machine may read without a token, as far as their rights go.
     package var opensReads = false
     /// The address at which other agents reach this one.
     package var url: BINEndpoint?
@@ -56,6 +57,7 @@ package struct AgentSettings: Hashable, Sendable {
                     throw value.error("token-for needs all or writes")
                 }
                 opensReads = value.word?.lowercased() == "writes"
+            case .readTokenFile: readTokenFile = value.isNull ? nil : try value.text()
             case .tokenFile: tokenFile = value.isNull ? nil : try value.text()
             }
         }

@@ -28,7 +28,8 @@ package struct AgentSetup: Sendable {
     /// The files that the configuration must name, because no service passes them on.
     package var keyFile: String?
     package var tokenFile: String?
-    /// Whether the token is new. Reading then needs none, as before.
+    package var readTokenFile: String?
+    /// Whether the token is new. Users of this machine then read without it, as before.
     package var addsToken = false
 
     package init() {}
@@ -48,6 +49,9 @@ package struct AgentSetup: Sendable {
         }
         if let tokenFile, former.agent.tokenFile == nil {
             try text.set("token-file", below: "agent", to: [Self.quoted(tokenFile)])
+        }
+        if let readTokenFile, former.agent.readTokenFile == nil {
+            try text.set("read-token-file", below: "agent", to: [Self.quoted(readTokenFile)])
         }
         if addsToken, !former.agent.opensReads, former.agent.http?.isLoopback != false {
             try text.set("token-for", below: "agent", to: ["writes"])

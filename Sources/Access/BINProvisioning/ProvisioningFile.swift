@@ -10,6 +10,8 @@ package struct ProvisioningFile: Sendable {
     /// The maximum size of a YAML file, in bytes.
     package static let longest = 1 << 20
 
+    package static let packaged = "/etc/opensips-bin/config.yaml"
+
     private static let magic = Array("SQLite format 3\0".utf8)
 
     package init(path: String) { self.path = path }
@@ -48,12 +50,24 @@ package struct ProvisioningFile: Sendable {
         }
     }
 
+    /// Throws an error if the file has a password that all users can read.
+    package func requirePrivate(_ settings: Provisioning) throws(ProvisioningError) {
+        guard let secret = settings.secret, WholeFile(path).isPublic else { return }
+        throw ProvisioningError(ExposedSecret(secret, in: path).description)
+    }
+
     /// Returns the content of the file. If it is longer than ``longest``, the last bytes are missing.
     func contents() throws(ProvisioningError) -> [UInt8] {
         if let saved { return saved }
         do throws(SystemError) {
             return try WholeFile(path).contents(upTo: Self.longest + 1)
         } catch {
+            // systemd gives each service a copy of the packaged file, which may be for root alone.
+            if error.code == EACCES, path == Self.packaged, let folder = environmentVariable("CREDENTIALS_DIRECTORY"),
+                let copy = try? WholeFile("\(folder)/config.yaml").contents(upTo: Self.longest + 1)
+            {
+                return copy
+            }
             throw ProvisioningError("the file cannot be read: \(error)")
         }
     }

@@ -22,6 +22,9 @@ package struct RunRecord: Equatable, Sendable {
         return ProvisioningFile(path: path, contents: contents)
     }
 
+    /// Takes a content in the place of a file that this process may not read.
+    package mutating func adopt(_ contents: [UInt8], as path: String) { files[path] = contents }
+
     package var bytes: [UInt8] {
         let object: JSONValue = [
             "version": .of(Self.version), "arguments": .array(arguments.map { .string($0) }),

@@ -9,6 +9,7 @@ extension ListedRecord {
         ("callid", .text, .plain), ("cseq", .integer, .plain), ("expires", .integer, .unixTime),
         ("userAgent", .text, .plain), ("sock", .text, .plain), ("fromUri", .text, .uri), ("toUri", .text, .uri),
         ("state", .integer, .dialogState), ("startTs", .integer, .unixTime), ("timeout", .integer, .unixTime),
+        ("id", .value64, .contactID),
     ]
 
     /// The fields that are stored as a text only if they cannot be read as a list or an object.

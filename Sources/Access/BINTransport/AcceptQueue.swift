@@ -12,11 +12,21 @@ final class AcceptQueue: ChannelDuplexHandler {
     /// The event that closes the listener after it has accepted the waiting connections. Their senders may have finished.
     struct Closing: Sendable {}
 
+    /// The open connections of one address. They begin one after the other.
+    private struct Host {
+        var latestStart: EventLoopFuture<Void>
+        var count = 0
+        /// The closing of those that have ended, by their ids.
+        var ended: [UInt64: EventLoopFuture<Void>] = [:]
+    }
+
     private let inbox: PacketInbox
-    private let limits: TransportLimits
     private let timeout: TimeAmount
     private let onCutOff: () -> Void
-    private var connections: [IPAddress: [any Channel]] = [:]
+    private let ended = EndedSockets()
+    private var connections: [UInt64: (channel: any Channel, host: IPAddress)] = [:]
+    private var hosts: [IPAddress: Host] = [:]
+    private var lastID: UInt64 = 0
     private var isClosing = false
     private var isReadDeferred = false
 
@@ -26,8 +36,8 @@ final class AcceptQueue: ChannelDuplexHandler {
     /// - Parameters:
     ///   - timeout: how long the closing waits for accepted connections to begin, which takes long on a busy machine.
     ///   - onCutOff: called if the listener is closed while connections still wait.
-    init(inbox: PacketInbox, limits: TransportLimits, timeout: Duration, onCutOff: @escaping () -> Void) {
-        (self.inbox, self.limits, self.onCutOff) = (inbox, limits, onCutOff)
+    init(inbox: PacketInbox, timeout: Duration, onCutOff: @escaping () -> Void) {
+        (self.inbox, self.onCutOff) = (inbox, onCutOff)
         self.timeout = TimeAmount(max(timeout, .seconds(1)))
     }
 
@@ -45,20 +55,33 @@ final class AcceptQueue: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let connection = unwrapInboundIn(data)
         guard let host = connection.remoteAddress.map({ IPAddress($0) }) else { return context.fireChannelRead(data) }
-        let earlier = connections[host, default: []].suffix(max(0, limits.connectionsPerAddress))
-        connections[host, default: []].append(connection)
-        connection.closeFuture.hop(to: context.eventLoop).assumeIsolated().whenComplete { _ in
-            self.connections[host]?.removeAll { $0 === connection }
-            if self.connections[host]?.isEmpty == true { self.connections[host] = nil }
-        }
-        let ends = Dictionary(grouping: earlier) { ObjectIdentifier($0.eventLoop) }.values.map { others in
-            others[0].eventLoop.flatSubmit {
-                .andAllComplete(others.filter(\.hasEnded).map(\.closeFuture), on: others[0].eventLoop)
+        lastID += 1
+        let (id, loop) = (lastID, context.eventLoop)
+        connections[id] = (connection, host)
+        let previous = hosts[host]?.latestStart ?? loop.makeSucceededVoidFuture()
+        let start = previous.assumeIsolated().flatMap { self.endsOfEarlierConnections(of: host, on: loop) }
+            .flatMap { [ended] in
+                connection.eventLoop.submit { ended.watch(connection, as: id) }.recover { _ in }.hop(to: loop)
             }
+            .map {
+                if context.channel.isActive { context.fireChannelRead(data) } else { connection.close(promise: nil) }
+            }.nonisolated()
+        hosts[host, default: Host(latestStart: start)].count += 1
+        hosts[host]?.latestStart = start
+        connection.closeFuture.hop(to: loop).assumeIsolated().whenComplete { _ in
+            self.connections[id] = nil
+            self.hosts[host]?.ended[id] = nil
+            self.hosts[host]?.count -= 1
+            if self.hosts[host]?.count == 0 { self.hosts[host] = nil }
         }
-        EventLoopFuture.andAllComplete(ends, on: context.eventLoop).assumeIsolated().whenComplete { _ in
-            if context.channel.isActive { context.fireChannelRead(data) } else { connection.close(promise: nil) }
+    }
+
+    /// Returns when the connections of a host that have ended by now are read to their end.
+    private func endsOfEarlierConnections(of host: IPAddress, on loop: any EventLoop) -> EventLoopFuture<Void> {
+        for id in ended.take() {
+            if let (channel, owner) = connections[id] { hosts[owner]?.ended[id] = channel.closeFuture }
         }
+        return .andAllComplete(hosts[host].map { Array($0.ended.values) } ?? [], on: loop)
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -69,7 +92,7 @@ final class AcceptQueue: ChannelDuplexHandler {
     private func closeWhenEmpty(_ context: ChannelHandlerContext, by deadline: NIODeadline, round: Int = 0) {
         guard context.channel.isActive else { return }
         let isWaiting = TCPState(context.channel)?.waitingConnections ?? 0 > 0
-        let isEmpty = !isWaiting && connections.values.joined().allSatisfy(\.isActive)
+        let isEmpty = !isWaiting && connections.values.allSatisfy(\.channel.isActive)
         guard !isEmpty, context.eventLoop.now < deadline, round < Self.closingRounds else {
             if !isEmpty { onCutOff() }
             return context.close(promise: nil)

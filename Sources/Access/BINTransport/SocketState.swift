@@ -27,11 +27,6 @@ struct TCPState {
 }
 
 extension Channel {
-    /// Whether either side has closed or reset a TCP connection. Its last bytes may still be unread.
-    var hasEnded: Bool {
-        socketOption(TCP_INFO, at: CInt(IPPROTO_TCP), size: 1).map { $0[0] != TCP_ESTABLISHED } ?? false
-    }
-
     /// The number of datagrams that the kernel has dropped for this socket. It wraps around.
     var droppedDatagrams: UInt32? {
         // SO_MEMINFO, whose ninth number is SK_MEMINFO_DROPS.

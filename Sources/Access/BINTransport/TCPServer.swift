@@ -86,7 +86,7 @@ public final class TCPServer: Service {
                     try channel.throttleAccepts(acceptor.intake.counters, configuration.logger)
                     try channel.pipeline.syncOperations.addHandler(
                         AcceptQueue(
-                            inbox: acceptor.intake.inbox, limits: configuration.limits,
+                            inbox: acceptor.intake.inbox,
                             timeout: configuration.drainTimeout
                         ) {
                             acceptor.registry.hasCutOff.store(true, ordering: .relaxed)

@@ -35,7 +35,7 @@
         /// The certificate of this node, followed by its chain. Listeners need one.
         public var certificateChain: PEM?
         public var privateKey: PEM?
-        /// The trusted root certificates; nil to use those of the system.
+        /// The trusted root certificates. Clients take those of the system for nil. A listener that checks a chain needs its own.
         public var trustRoots: PEM?
         public var verification: Verification
 
@@ -82,6 +82,11 @@
         package func serverHandlers() throws -> @Sendable (any Channel) throws -> any ChannelHandler {
             guard certificateChain != nil, privateKey != nil else {
                 throw TransportError.badCertificate("a listener needs a certificate and its private key")
+            }
+            guard restrictsPeers || verification == .none else {
+                throw TransportError.badCertificate(
+                    "a listener needs trustRoots or pinned certificates, because the roots of the system would admit "
+                        + "the owner of any public domain")
             }
             let context = try makeContext()
             guard let check = pinCheck() else { return { _ in NIOSSLServerHandler(context: context) } }

@@ -10,6 +10,7 @@ package struct ScriptWrite: Hashable, Sendable {
         case full
         /// The changes came faster than they could be applied.
         case overrun
+        case foreignUser = "foreign_user"
 
         /// The reason, as a phrase after "because".
         package var reason: String {
@@ -17,6 +18,7 @@ package struct ScriptWrite: Hashable, Sendable {
             case .malformed: "its key is missing or reserved, its text is not UTF-8, or its lifetime is not 0 to a year"
             case .tooLong: "its key exceeds \(longest.key) bytes, or its value \(longest.value)"
             case .full: "this node has 10,000 keys, or 4 MiB"
+            case .foreignUser: "its sender may not use the management interface of the server"
             case .overrun: "too many have come at once"
             }
         }

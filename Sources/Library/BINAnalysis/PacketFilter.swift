@@ -77,19 +77,27 @@ public struct PacketFilter: Sendable {
         let normalised: Set<String>
         /// The forms of the fields with each normalised name.
         let forms: [String: Set<FieldForm>]
+        /// The normalised names of the fields that are only compared as numbers, and of those that never are.
+        let numbers: Set<String>
+        let texts: Set<String>
 
-        static let declared = Keys(packetKeys, Catalogue.declared.candidates)
+        static let declared = Keys(Catalogue.declared.candidates)
 
-        init(_ known: [String], _ messages: [MessageCandidate]) {
+        init(_ messages: [MessageCandidate]) {
             let fields = messages.flatMap(\.fields).flatMap(\.flattened).filter {
                 $0.children.isEmpty || $0.isContainer
             }
             let counts = fields.filter(\.isContainer).map { $0.name + "Count" }
-            names = known + Set(fields.map(\.name) + counts).sorted()
+            names = packetKeys + Set(fields.map(\.name) + counts).sorted()
             forms = Dictionary(
                 fields.filter { $0.form != .plain }.map { (PacketFilter.normalised($0.name), [$0.form]) },
                 uniquingKeysWith: { $0.union($1) })
             normalised = Set(names.map(PacketFilter.normalised))
+            let named = Dictionary(grouping: fields) { PacketFilter.normalised($0.name) }
+            let headerNumbers = ["type", "version", "length", "node", "cluster", "source", "destination"]
+            numbers = Set(named.keys + headerNumbers).filter { named[$0, default: []].allSatisfy(\.isOnlyNumber) }
+                .subtracting(["capability", "message", "layout", "time"])
+            texts = Set(named.filter { $1.allSatisfy(\.isNeverNumber) }.keys + ["capability", "message", "layout"])
         }
     }
 
@@ -103,8 +111,7 @@ public struct PacketFilter: Sendable {
 
     package init(_ texts: [String], catalogue: Catalogue) throws(SyntaxError) {
         guard !texts.isEmpty else { return }
-        let custom = catalogue.candidates.filter(\.isCustom)
-        let keys = custom.isEmpty ? .declared : Keys(Keys.declared.names, custom)
+        let keys = catalogue.candidates.contains(where: \.isCustom) ? Keys(catalogue.candidates) : .declared
         for text in texts {
             var rest = Substring(text)
             expressions.append(try PacketFilter.alternatives(&rest, keys, depth: 0))
@@ -209,6 +216,17 @@ public struct PacketFilter: Sendable {
                     description:
                         "in the filter '\(text)', '\(value)' is neither a number nor a time such as 12:01:56 or 2026-11-22 12:01:56"
                 )
+            }
+            let isOrdering = [.less, .greater, .atLeast, .atMost].contains(comparison)
+            if isOrdering, keys.texts.contains(key) {
+                throw SyntaxError(
+                    description: "in the filter '\(text)', '\(name)' is a text, which only =, != and ~ compare")
+            }
+            if keys.numbers.contains(key), number == nil,
+                let word = alternatives.first(where: { !$0.allSatisfy { $0.isNumber || "*-".contains($0) } })
+            {
+                throw SyntaxError(
+                    description: "in the filter '\(text)', '\(name)' is a whole number, but '\(word)' is not")
             }
             return Term(
                 key: key, comparison: comparison, alternatives: alternatives.map { Array($0.utf8) }, number: number,

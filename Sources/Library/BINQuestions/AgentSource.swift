@@ -13,9 +13,9 @@ import Scheduling
 
 /// The agents of a cluster, asked through one of them (AG-15). They answer from their copies, so the servers do no work.
 ///
-/// This source answers questions about the present, and passes on no changes.
+/// This source answers questions about the present. Its changes come as values, through ``call``.
 package struct AgentSource: ClusterSource {
-    private let call: HTTPCall
+    package let call: HTTPCall
     /// The node whose agent is asked.
     package let node: Int32
     package let clusters: [Int32]

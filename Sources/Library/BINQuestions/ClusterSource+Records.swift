@@ -4,6 +4,7 @@ import BINManagement
 import BINMessages
 package import BINReplica
 package import BINSources
+import ClusterProtocol
 import ManagementProtocol
 import Scheduling
 
@@ -16,6 +17,10 @@ package struct FoundRecord: Sendable {
     package var sender: String?
     /// The names of the nodes that have it; empty unless records are merged.
     package var holders: [String] = []
+
+    package init(record: ClusterRecord, isListed: Bool, sender: String? = nil, holders: [String] = []) {
+        (self.record, self.isListed, self.sender, self.holders) = (record, isListed, sender, holders)
+    }
 }
 
 extension ClusterSource {
@@ -95,6 +100,14 @@ extension ClusterSource {
         }
     }
 
+    /// Returns the named nodes whose records of a kind should be equal. Many clusters share no calls.
+    package func nodes(toCompare kind: ClusterRecord.Kind) async throws -> [SourceNode] {
+        let named = try await namedNodes(for: kind)
+        guard kind == .dialog, !isSecondHand else { return named }
+        let sharing = memberSource?.roster.holders(of: kind.capability).map(\.id) ?? donors(of: kind).compactMap(\.id)
+        return named.filter { $0.id.map(sharing.contains) == true }
+    }
+
     /// Compares the records of nodes, and reads those that differ once more.
     /// - Parameter first: the first reading, if the caller has one.
     package func survey(
@@ -102,8 +115,7 @@ extension ClusterSource {
         from first: ClusterData? = nil
     ) async throws -> Survey {
         let data = if let first { first } else { try await data(RecordQuestion(kind), of: nodes) }
-        // Servers list the remaining seconds, each by its own clock (MI-8).
-        var survey = Survey(of: kind, in: data, comparing: fields, tolerance: nodes.contains(where: \.isListed) ? 3 : 0)
+        var survey = Survey(of: kind, in: data, comparing: fields, tolerance: nodes.tolerance)
         guard !survey.differences.isEmpty else { return survey }
         let names = Set(survey.differences.map(\.name))
         let aors = survey.differences.compactMap {
@@ -125,7 +137,18 @@ extension Survey {
     static let settling = Duration.seconds(1)
 }
 
+extension ContactComparison.Field {
+    /// Returns the fields that are equal on nodes that agree.
+    package static func shared(by nodes: [SourceNode], withKeyValues: Bool) -> [Self] {
+        let own = nodes.flatMap { local(to: $0.release ?? .newest) } + (withKeyValues ? [] : [.keyValues])
+        return allCases.filter { !own.contains($0) }
+    }
+}
+
 extension [SourceNode] {
+    /// The seconds by which equal times of expiry may differ. Servers list the remaining time, each by its own clock (MI-8).
+    fileprivate var tolerance: UInt64 { contains(where: \.isListed) ? 3 : 0 }
+
     /// Reads from each node. Servers make their lists at the same time, but a member gets one sync after the other.
     func reading<Value: Sendable>(_ read: @escaping @Sendable (SourceNode) async throws -> Value) async throws
         -> [Value]
@@ -167,10 +190,18 @@ extension [NodeCopy] {
                 pass(.dialog($0[0].dialog), from: $0[0].dialog.sender, on: $0.lazy.map(\.node))
             }
         }
-        data.forEachContact(at: first?.time?.seconds ?? 0) { store, copies in
-            guard let (contact, sender) = store.copyWithSender(of: copies[0].handle)
-            else { return true }
-            return pass(.contact(contact), from: sender, on: copies.lazy.map { $0.node })
+        let fields = ContactComparison.Field.shared(by: nodes, withKeyValues: !isListed)
+        var forms: [(contact: Contact, sender: Int32?, holders: [Int])] = []
+        data.forEachContact(at: first?.time?.seconds ?? 0) { _, copies in
+            forms.removeAll(keepingCapacity: true)
+            for (node, handle) in copies {
+                guard let (contact, sender) = data.nodes[node].contacts.copyWithSender(of: handle) else { continue }
+                let same = forms.firstIndex {
+                    fields.differing(in: [$0.contact, contact], by: nodes.tolerance).isEmpty
+                }
+                if let same { forms[same].holders.append(node) } else { forms.append((contact, sender, [node])) }
+            }
+            return forms.allSatisfy { pass(.contact($0.contact), from: $0.sender, on: $0.holders) }
         }
         return isWanted
     }

@@ -17,7 +17,8 @@ extension Cluster {
     /// If an agent fails, streams and calls go on with the next one. Publishing needs the permission of the agents.
     /// - Parameters:
     ///   - agents: the addresses of their API, such as `sip1:5580, sip2:5580`; nil for the agent of this machine.
-    ///   - token: the content of their token file. For the agent of this machine, the packaged one is read if it can be.
+    ///   - token: the content of their token file. On their machine, root needs none, and neither does a user who only
+    ///     reads, and may use the server's management interface.
     /// - Throws: ``ClusterError``, or the error of `body`.
     public nonisolated(nonsending) static func connect<Result>(
         _ agents: String? = nil, token: String? = nil, options: Options = Options(),

@@ -1,4 +1,5 @@
 package import BINCapture
+package import BINHTTPClient
 import BINMember
 public import BINMessages
 public import BINReplica
@@ -59,6 +60,16 @@ public struct Cluster: Sendable {
                 ClusterChanges { ChangeReader(pulling: source, kinds.orAll, options, isDetailed: $0) })
         }
         try await follow(source, LiveFollower(options.follower), options) { try await body($0.changes(of: kinds)) }
+    }
+
+    /// Passes the changes of an agent's copy to `body`.
+    package static func changes(
+        of kinds: [ClusterRecord.Kind], through agent: HTTPCall, _ body: (ClusterChanges) async throws -> Void
+    ) async throws {
+        let options = Options()
+        let access = AgentAccess(AgentClient(agent, options), options)
+        defer { access.client.end() }
+        try await body(Cluster(access: access, timeout: options.timeout).changes(of: kinds))
     }
 
     // MARK: Questions

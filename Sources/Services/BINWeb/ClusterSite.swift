@@ -1,4 +1,5 @@
 import BINFormats
+import BINHTTPClient
 public import BINNode
 import ClusterProtocol
 import NIOHTTP1
@@ -29,21 +30,22 @@ public struct ClusterSite: Sendable {
         self.problem = problem
     }
 
+    package static let routes = [HTTPRoute(.GET, "/nodes", needs: .status), .metrics, .health]
+
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.method == .GET else { return .onlyGET }
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
         switch request.path {
         case "/nodes":
             guard let node else { return .text(.notFound, "this program has not joined a cluster") }
             return .json(await nodes(of: node))
         case "/metrics": return .metrics(metrics)
-        case "/healthz":
+        default:
             if let problem = await problem() { return .text(.serviceUnavailable, problem) }
             // A node without reachable peers is healthy too: restarting it could lose the only copy of the data.
             let nodes = await node?.snapshot.nodes ?? []
             let isAlone = !nodes.isEmpty && !nodes.contains { $0.nextHop != nil }
             return .text(.ok, isAlone ? "ok; no other node is reachable" : "ok")
-        default: return .text(.notFound, "unknown path; this server has /nodes, /metrics and /healthz")
         }
     }
 

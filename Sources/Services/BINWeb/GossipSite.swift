@@ -1,5 +1,6 @@
 import BINFormats
 public import BINGossip
+import BINHTTPClient
 import BINMessages
 public import BINNode
 import BINWire
@@ -40,14 +41,22 @@ public struct GossipSite: Sendable {
         replaces = true
     }
 
-    /// Returns whether agents and failover leave a path to this site.
-    package static func serves(_ path: String) -> Bool {
-        [GossipRoute.members, GossipRoute.owners, GossipRoute.state, GossipRoute.events].contains(path)
-            || path.hasPrefix(GossipRoute.values)
-    }
+    package static let routes = [HTTPRoute(.GET, "/", needs: .status)] + memberRoutes + [.metrics, .health]
+
+    /// The routes that a failover node leaves to this site.
+    static let memberRoutes = [
+        HTTPRoute(.GET, GossipRoute.members, needs: .status),
+        HTTPRoute(.GET, GossipRoute.owners, needs: .status),
+        HTTPRoute(.GET, GossipRoute.state, needs: .records),
+        HTTPRoute(.GET, GossipRoute.values + "{key}", needs: .records),
+        HTTPRoute(.PUT, GossipRoute.values + "{key}", needs: .write),
+        HTTPRoute(.DELETE, GossipRoute.values + "{key}", needs: .write),
+        HTTPRoute(.GET, GossipRoute.events, needs: .records),
+    ]
 
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
         let wanted = request.value("node")
         guard wanted == nil || wanted.flatMap({ Int32($0) }) != nil else {
             return .text(.badRequest, "node must be a number")
@@ -58,7 +67,6 @@ public struct GossipSite: Sendable {
             let key = Array(request.path.utf8.dropFirst(GossipRoute.values.utf8.count))
             return request.method == .GET ? await value(of: key, selection) : await change(key, request)
         }
-        guard request.method == .GET else { return .onlyGET }
         switch request.path {
         case "/":
             return HTTPResponse(
@@ -70,12 +78,9 @@ public struct GossipSite: Sendable {
         case "/metrics":
             guard let metrics else { return .text(.notFound, "this node has no metrics") }
             return .metrics(metrics)
-        case "/healthz":
+        default:
             return await node.isReady
                 ? .text(.ok, "ok") : .text(.serviceUnavailable, "no neighbour has sent the state of the cluster yet")
-        default:
-            return .text(
-                .notFound, "unknown path; this server has /, /members, /owners, /state, /events, /metrics and /healthz")
         }
     }
 

@@ -1,3 +1,4 @@
+package import BINHTTPClient
 public import BINTransport
 public import BINWire
 public import Logging
@@ -27,8 +28,13 @@ public final class HTTPListener: Service {
             public var tls: TLSOptions?
         #endif
 
-        /// Whether requests may name any host. That is safe only if they need a token.
-        package var admitsAnyName = false
+        /// The token with which requests may read and write at the sites of this module. Without it, none may write, other
+        /// machines get only metrics and health, and only root and the user of this process get records.
+        public var token: String?
+        /// Returns the present rule, in the place of ``token``.
+        package var access: (@Sendable () -> HTTPAccess)?
+        /// The socket to listen on, in the place of ``address``.
+        package var control: ControlSocket?
 
         public init(_ address: HostAndPort) { self.address = address }
 
@@ -38,6 +44,21 @@ public final class HTTPListener: Service {
                 if tls != nil { return "https" }
             #endif
             return "http"
+        }
+
+        /// Returns the settings for a control socket with the same sites.
+        package func at(_ socket: ControlSocket) -> Configuration {
+            var local = self
+            (local.control, local.connectionsPerAddress) = (socket, connections)
+            #if TLS
+                local.tls = nil
+            #endif
+            return local
+        }
+
+        fileprivate func socketAddress() throws -> SocketAddress {
+            try control.map { try SocketAddress(unixDomainSocketPath: $0.path) }
+                ?? .resolving(address.host, port: address.port)
         }
     }
 
@@ -80,7 +101,7 @@ public final class HTTPListener: Service {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try responder.accept(channel) { arrived.yield(($0, $1)) } }
             }
-            .bind(to: .resolving(configuration.address.host, port: configuration.address.port)).get()
+            .bind(to: configuration.socketAddress()).get()
         guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
         channel.closeFuture.whenComplete { _ in arrived.finish() }
         let server = Task {

@@ -44,12 +44,9 @@ struct HTTPResponder: Sendable {
     }
 
     func answer(_ request: ReceivedRequest, on connection: HTTPConnection) async {
-        // Prevents DNS rebinding: a malicious site could let its own name point to this server and read the data. Browsers always
-        // send the name; health checks, such as those of HAProxy, may not.
-        let response =
-            configuration.admitsAnyName || request.hosts.allSatisfy(isOurs)
-            ? await request.response(respond)
-            : .text(.misdirectedRequest, "unknown host name; use the IP address of this server")
+        let caller = await HTTPCaller(of: connection.channel, isCertified: checksCertificates)
+        let isKnownName = configuration.control != nil || request.hosts.allSatisfy(isOurs)
+        let response = await request.response { await self.response(to: $0, from: caller, isKnownName: isKnownName) }
         do {
             try await request.send(response, on: connection.channel) { isWriting in
                 connection.close(after: isWriting ? configuration.writeTimeout : nil)
@@ -62,6 +59,26 @@ struct HTTPResponder: Sendable {
             connection.close(after: nil)
             connection.channel.close(promise: nil)
         }
+    }
+
+    private func response(to request: HTTPRequest, from caller: HTTPCaller, isKnownName: Bool) async -> HTTPResponse {
+        let access = configuration.access?() ?? HTTPAccess(token: configuration.token)
+        // Prevents DNS rebinding: a malicious site could let its own name point to this server and read the data. Browsers always
+        // send the name; health checks, such as those of HAProxy, may not.
+        guard isKnownName || access.isClosed || access.right(ofTokenIn: request) != nil else {
+            return .text(.misdirectedRequest, "unknown host name; use the IP address of this server")
+        }
+        var checked = request
+        checked.has = { await access.grants($0, to: caller, request) }
+        return await respond(checked)
+    }
+
+    private var checksCertificates: Bool {
+        #if TLS
+            configuration.tls?.restrictsPeers == true
+        #else
+            false
+        #endif
     }
 
     private func isOurs(_ text: String) -> Bool {

@@ -1,4 +1,5 @@
 import BINFormats
+import BINHTTPClient
 public import BINNode
 import NIOHTTP1
 
@@ -12,9 +13,12 @@ public struct RelaySite: Sendable {
         cluster = ClusterSite(relay.node, metrics: metrics) { relay.problem }
     }
 
+    package static let routes = [HTTPRoute(.GET, "/relay", needs: .status)] + ClusterSite.routes
+
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.method == .GET, request.path == "/relay" else { return await cluster.respond(request) }
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
+        guard request.path == "/relay" else { return await cluster.respond(request) }
         return .json(relay.status.json.text)
     }
 }

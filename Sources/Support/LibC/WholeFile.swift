@@ -58,7 +58,7 @@ package struct WholeFile: Sendable {
         #endif
     }
 
-    private var status: stat? {
+    var status: stat? {
         var status = stat()
         return stat(path, &status) == 0 ? status : nil
     }

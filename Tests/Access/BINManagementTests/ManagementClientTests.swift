@@ -81,6 +81,7 @@ import Testing
         defer { running.cancel() }
         let place = "127.0.0.1:\(listener.localAddress.port ?? 0)/mi"
         try "secret\r\n".write(toFile: server.folder + "/password", atomically: true, encoding: .utf8)
+        chmod(server.folder + "/password", 0o600)
         for url in ["http://ops:secret@\(place)", "http://ops@\(place)?password-file=\(server.folder)/password"] {
             #expect(try await ManagementClient(address: url).release(within: busyLimit) == Release(4, 0, 1))
         }

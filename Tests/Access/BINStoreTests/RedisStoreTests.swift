@@ -157,7 +157,7 @@
             #expect(try Self.held(servers.location).count == 8)
         }
 
-        @Test func `a reader gets each contact once and skips entries that no mirror wrote`() async throws {
+        @Test func `a reader gets each contact once, and then fails for entries that no mirror wrote`() async throws {
             let servers = try await RedisServers(1, cluster: false)
             let store = try RedisStore(servers.location, name: "one")
             try await store.write((0..<3000).map { .contact(serial: UInt64($0), Self.contact($0)) })
@@ -166,10 +166,12 @@
             }
             var reader = try RedisReader(servers.location)
             var found: [String] = []
-            try reader.forEach(.contacts) { json in
-                let object = try? JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any]
-                found.append(object?["aor"] as? String ?? "none")
-                return true
+            #expect(throws: StoreFailure.self) {
+                try reader.forEach(.contacts) { json in
+                    let object = try? JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any]
+                    found.append(object?["aor"] as? String ?? "none")
+                    return true
+                }
             }
             #expect(found.count == 3000)
             #expect(Set(found) == Set((0..<3000).map { "user\($0)" }))
@@ -179,9 +181,11 @@
                 return false
             }
             #expect(first == 1)
-            try reader.forEach(.dialogs) { _ in
-                Issue.record("unexpected dialog")
-                return true
+            #expect(throws: StoreFailure.self) {
+                try reader.forEach(.dialogs) { _ in
+                    Issue.record("unexpected dialog")
+                    return true
+                }
             }
         }
 

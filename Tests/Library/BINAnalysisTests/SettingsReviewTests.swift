@@ -110,6 +110,10 @@ import Testing
         (#"save("location")"#, #"save("location", , , "vip")"#, "pinging_mode of usrloc is cooperation"),
         (#"loadmodule "clusterer.so""#, "", "need the module clusterer"),
         (#""location_cluster", 1"#, #""hash_size", 4"#, "no location_cluster"),
+        (
+            #""working_mode_preset", "full-sharing-cluster")"#,
+            #""cluster_mode", "full-sharing") modparam("usrloc", "restart_persistency", "load-from-sql")"#, "no db_url"
+        ),
         (" t_anycast_replicate();", "", "never calls t_anycast_replicate"),
     ])
     func `a feature that lacks a setting on all nodes is named`(old: String, new: String, words: String) {

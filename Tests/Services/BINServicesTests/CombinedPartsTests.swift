@@ -45,7 +45,7 @@
                     .diagnosis(
                         Examination(of: source, release: nil, ignoring: nil), firstLook: .seconds(1), runner.metrics
                     ) { _ in },
-                    try await .console(of: source, ConsoleOptions(), access: ConsoleAccess()) { _ in },
+                    try await .console(of: source, ConsoleOptions()) { _ in },
                     .gossip(
                         try GossipNode(.init(member: member)), member, etcd: nil, Silence(), reportsAllKeys: false,
                         runner.metrics, reload: nil),

@@ -14,18 +14,22 @@ import Testing
 
 private let corpus = Repository.path("Tests/Corpus")
 
-private func site(of capture: String, token: String? = nil) throws -> ConsoleSite {
-    ConsoleSite(
-        CaptureConsole(try CapturedCluster(["\(corpus)/\(capture).pcap"])), access: ConsoleAccess(token: token))
+private func site(of capture: String) throws -> ConsoleSite {
+    ConsoleSite(CaptureConsole(try CapturedCluster(["\(corpus)/\(capture).pcap"])))
 }
 
 extension ConsoleSite {
     /// Returns the status and the JSON value of the answer to a GET request.
     func get(
-        _ target: String, _ headers: [String: String] = [:]
+        _ target: String, _ headers: [String: String] = [:], access: HTTPAccess? = nil
     ) async throws -> (status: UInt, json: JSONValue?, text: String) {
         var request = try #require(HTTPRequest(.GET, target: target, body: []))
         request.headers = headers
+        if let access {
+            request.has = { [request] in
+                await access.grants($0, to: .init(origin: .unknown, isCertified: false), request)
+            }
+        }
         let response = await respond(request)
         guard case .bytes(let bytes) = response.body else { return (response.status.code, nil, "") }
         return (response.status.code, try? JSONParser.parse(bytes), String(decoding: bytes, as: UTF8.self))
@@ -183,11 +187,12 @@ struct Schemas {
             (["authorization": "Basic ***"], 401), (["authorization": "Digest x"], 401),
         ] as [([String: String], UInt)])
     func `a token protects page and API`(headers: [String: String], status: UInt) async throws {
-        let site = try site(of: "captures/4.0.1/usrloc", token: "0123456789abcdef")
+        let site = try site(of: "captures/4.0.1/usrloc")
+        let access = HTTPAccess(token: "0123456789abcdef", isClosed: true)
         for target in ["/", "/v1/nodes", "/v1/events", "/openapi.json"] {
-            #expect(try await site.get(target, headers).status == status)
+            #expect(try await site.get(target, headers, access: access).status == status)
         }
-        #expect(try await site.get("/healthz", headers).status == 200)
+        #expect(try await site.get("/healthz", headers, access: access).status == 200)
     }
 
     @Test(

@@ -175,8 +175,7 @@ private struct Running {
     }
 
     @Test func `a lone node reports what it lacks, and takes orders only with the token`() async throws {
-        var site = FailoverSite([.init(1, try Site().failover(1).gossip)], metrics: PrometheusRegistry())
-        site.access = ConsoleAccess(token: "0123456789abcdef")
+        let site = FailoverSite([.init(1, try Site().failover(1).gossip)], metrics: PrometheusRegistry())
         func text(_ path: String) async throws -> String {
             let response = await site.respond(try #require(HTTPRequest(.GET, target: path, body: [])))
             guard case .bytes(let bytes) = response.body else { return "" }
@@ -187,8 +186,9 @@ private struct Running {
                 #"["this node does not see a majority of the nodes","the tag vip has no owner"]"#))
         #expect(try await text("/metrics").contains(#"bin_failover_majority{cluster="1"} 0"#))
         var request = try #require(HTTPRequest(.PUT, target: "/drained/1", body: []))
+        request.has = { $0 <= .records }
         #expect(await site.respond(request).status == .unauthorized)
-        request.headers["authorization"] = "Bearer 0123456789abcdef"
+        request.has = { $0 <= .write }
         #expect(await site.respond(request).status == .ok)
         (request.path, request.body) = ("/tags/vip", Array("1".utf8))
         #expect(await site.respond(request).status == .conflict, "the server is drained")

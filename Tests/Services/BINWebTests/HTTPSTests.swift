@@ -37,6 +37,11 @@
             }
         }
 
+        @Test func `a listener does not trust the roots of the system`() {
+            let options = TLSOptions(certificateChain: Self.certificate, privateKey: Self.key)
+            #expect(throws: TransportError.self) { _ = try options.serverHandlers() }
+        }
+
         @Test func `a page that trusts a root refuses clients without a certificate`() async throws {
             let friend = TLSOptions(
                 certificateChain: Self.certificate, privateKey: Self.key, trustRoots: Self.certificate)

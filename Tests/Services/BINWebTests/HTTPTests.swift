@@ -23,9 +23,12 @@ private func serving<Result: Sendable>(
 ) async throws -> Result {
     var configuration = HTTPListener.Configuration(HostAndPort("127.0.0.1", 0))
     configuration.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    configuration.token = "0123456789abcdef"
     configure(&configuration)
     let listener = try await HTTPListener.bind(configuration, respond: respond)
-    let call = HTTPCall(HostAndPort("127.0.0.1", listener.localAddress.port ?? 0), timeout: busyLimit)
+    var draft = HTTPCall(HostAndPort("127.0.0.1", listener.localAddress.port ?? 0), timeout: busyLimit)
+    draft.authorization = "Bearer 0123456789abcdef"
+    let call = draft
     return try await withThrowingTaskGroup(of: Result?.self) { group in
         group.addTask {
             try await listener.run()

@@ -58,7 +58,7 @@ package final class Tap: @unchecked Sendable {
             let frame = frames[next]
             next += 1
             guard frame.ends.contains(where: { filter.ports.contains($0.port) }),
-                !frame.ends.contains(where: { $0.address == filter.excluded })
+                !frame.ends.suffix(filter.hearsExcluded ? 1 : 2).contains(where: { $0.address == filter.excluded })
             else { continue }
             let length = frame.bytes.count
             receive(

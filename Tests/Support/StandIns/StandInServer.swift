@@ -21,11 +21,16 @@ package final class StandInServer: Sendable {
 
     package var fifo: String { "\(folder)/fifo" }
 
+    /// The source address of all contacts.
+    private let received: String?
+    /// The Call-IDs of the answered calls; nil if the server shares none.
+    private let calls: [String]?
+
     package init(
         _ id: Int = 1, users: [String] = ["alice@x", "bob@x"], isSplit: Bool = false, release: String = "4.0.1",
-        sockets: [String] = []
+        sockets: [String] = [], received: String? = nil, calls: [String]? = nil
     ) throws {
-        self.sockets = sockets
+        (self.sockets, self.received, self.calls) = (sockets, received, calls)
         (self.id, self.users, self.isSplit, self.release) = (id, users, isSplit, release)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try "[default]\nfifo_file: \(folder)/fifo\n".write(
@@ -96,6 +101,7 @@ package final class StandInServer: Sendable {
         func record(_ user: String) -> JSONValue {
             let contact: JSONValue = [
                 "Contact": "sip:\(user)", "Callid": "c", "Cseq": 1, "Expires": "permanent", "Flags": .of(id % 2),
+                "Received": received.map { .string($0) } ?? .null,
             ]
             return ["AOR": .string(user), "Contacts": [contact]]
         }
@@ -114,7 +120,18 @@ package final class StandInServer: Sendable {
                         "Neighbours": .array([1, 2, 3].filter { $0 != node && !isSplit }.map { .of($0) }),
                     ]
                 })
-        case "clusterer:list_cap": return cluster("Capabilities", [["name": "usrloc-contact-repl", "state": "Ok"]])
+        case "clusterer:list_cap":
+            let names = ["usrloc-contact-repl"] + (calls == nil ? [] : ["dialog-dlg-repl"])
+            return cluster("Capabilities", names.map { ["name": .string($0), "state": "Ok"] })
+        case "dialog:list", "dialog:list_ctx":
+            let dialogs = calls?.map { call -> JSONValue in
+                [
+                    "ID": "1", "state": 4, "callid": .string(call), "from_uri": "sip:a@x", "to_uri": "sip:b@x",
+                    "timestart": 1_800_000_000, "timeout": 2_000_000_000, "caller": ["tag": "a"],
+                    "CALLEES": [["tag": "b"]],
+                ]
+            }
+            return dialogs.map { ["Dialogs": .array($0)] }
         case "clusterer:list_shtags":
             return [["Tag": "vip", "Cluster": 50, "State": id == 2 || isSplit ? "active" : "backup"]]
         case "statistics:get":

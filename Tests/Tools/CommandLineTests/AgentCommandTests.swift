@@ -22,7 +22,7 @@ import Testing
             for (name, text) in files.merging(
                 ["config.yaml": "agent:\n  http: \(port)\n" + settings], uniquingKeysWith: { $1 })
             {
-                try text.write(toFile: "\(server.folder)/\(name)", atomically: true, encoding: .utf8)
+                try Data(text.utf8).writePrivately(to: "\(server.folder)/\(name)")
             }
             return try RunningTool(["agent", "--state", server.folder + "/state"], environment: environment)
         }

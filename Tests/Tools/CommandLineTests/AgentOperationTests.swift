@@ -47,8 +47,7 @@
             async throws
         {
             defer { server.stop() }
-            try (String(repeating: "5a", count: 32) + "\n").write(
-                toFile: server.folder + "/keys", atomically: true, encoding: .utf8)
+            try Data((String(repeating: "5a", count: 32) + "\n").utf8).writePrivately(to: server.folder + "/keys")
             try write(
                 "tags: [{name: vip/1, preference: [1, 2]}]\nagent: {key-file: keys}\n"
                     + (hasWitness ? "failover: {witnesses: [3]}\n" : ""))
@@ -114,7 +113,7 @@
             #expect(try await agent.interrupt() == 0)
         }
 
-        @Test func `a key is not used too early, even if the command cannot reload the agent`() async throws {
+        @Test func `a change of the keys reloads the agent, also without its runtime folder`() async throws {
             defer { server.stop() }
             let agent = try await start()
             func keys(_ words: String...) async throws -> Tool.Result {
@@ -123,38 +122,66 @@
             try #require(await happens { (try? await keys("--json"))?.output.contains(#""keys":[""#) == true })
             let added = try await keys("--add")
             let (new, file) = (String(added.output.dropLast().suffix(8)), read("gossip.keys"))
-            let early = try await keys("--use", new)
-            #expect(early.status == 1 && early.errors.contains("node 1 lacks the first key"), "\(early)")
-            #expect(read("gossip.keys") == file)
-            #expect(try await run("agent", "reload").status == 0)
-            #expect(try await keys("--use", new).status == 0 && read("gossip.keys") != file)
+            let used = try await keys("--use", new)
+            #expect(added.status == 0 && used.status == 0 && read("gossip.keys") != file, "\(added) \(used)")
             #expect(try await agent.interrupt() == 0)
         }
 
-        @Test func `unlinking fails if it cannot give the order to a running agent`() async throws {
-            defer { server.stop() }
-            let agent = try await start()
-            let elsewhere = environment.merging(["RUNTIME_DIRECTORY": server.folder + "/missing"]) { $1 }
-            let failed = try await Tool.run(["agent", "unlink"], environment: elsewhere)
-            let cause = geteuid() == 0 ? "the agent has no control socket" : "sudo"
-            #expect(failed.status == 1 && failed.errors.contains(cause), "\(failed)")
-            #expect(try await run("agent", "unlink").status == 0)
-            #expect(try await agent.interrupt() == 0)
-        }
-
-        @Test func `unlinking does not take a refused token for a stopped agent`() async throws {
+        @Test func `an agent without a runtime folder takes orders, whatever its token`() async throws {
             defer { server.stop() }
             try write("agent:\n  http: \(port)\n  row: none\n")
             let token = server.folder + "/other-token"
-            try String(repeating: "t", count: 32).write(toFile: token, atomically: true, encoding: .utf8)
-            let agent = try RunningTool(["agent", "--token-file", token], environment: environment)
-            try #require(await happens { (try? await run("status"))?.errors.contains("needs its token") == true })
-            let elsewhere = environment.merging(["RUNTIME_DIRECTORY": server.folder + "/missing"]) { $1 }
-            let failed = try await Tool.run(["agent", "unlink"], environment: elsewhere)
-            #expect(failed.status == 1, "\(failed)")
+            try Data(String(repeating: "t", count: 32).utf8).writePrivately(to: token)
+            let plain = ["HOME": server.folder, "OPENSIPS_BIN_CONFIG": config]
+            let agent = try RunningTool(["agent", "--token-file", token], environment: plain)
+            try #require(await happens { (try? await run("status"))?.output.contains("seen from node 1") == true })
+            #expect(try await status(of: "GET", "/v1/nodes") == "401")
+            #expect(try await run("agent", "unlink").output.contains("does not hinder the stop"))
+            #expect(try await run("agent", "reload").output.contains("nothing has changed"))
             #expect(try await agent.interrupt() == 0)
-            let stopped = try await Tool.run(["agent", "unlink"], environment: elsewhere)
-            #expect(stopped.status == (geteuid() == 0 ? 0 : 1), "\(stopped)")
+            #expect(try await run("agent", "unlink").output.contains("No agent answers"))
+        }
+
+        @Test func `an agent without a token makes one`() async throws {
+            defer { server.stop() }
+            try write("agent:\n  http: \(port)\n  row: none\n")
+            let agent = try RunningTool(["agent", "--state", server.folder], environment: environment)
+            try #require(await happens { (try? await run("status"))?.output.contains("seen from node 1") == true })
+            let name = "agent-\(port).token"
+            let mode = try FileManager.default.attributesOfItem(atPath: "\(server.folder)/\(name)")[.posixPermissions]
+            #expect(mode as? Int == 0o600)
+            let order = "/v1/planned/silence/node-down?reason=work&seconds=60"
+            #expect(try await status(of: "PUT", order) == "401")
+            #expect(try await status(of: "PUT", order, "Authorization: Bearer \(read(name).dropLast())\r\n") == "200")
+            #expect(try await agent.interrupt() == 0)
+        }
+
+        @Test(arguments: [
+            "mirror: redis://:planted@127.0.0.1", "mi: http://user:planted@127.0.0.1:8888/mi",
+            "notify: curl https://chat.example.org/hooks/planted",
+        ])
+        func `a password that all users can read is refused`(line: String) async throws {
+            defer { server.stop() }
+            try write(line + "\n")
+            chmod(config, 0o644)
+            let open = try await run("agent", "validate")
+            #expect(
+                open.status == 2 && open.errors.contains("chmod o= \(config)") && !open.errors.contains("planted"),
+                "\(open)")
+            chmod(config, 0o640)
+            #expect(try await run("agent", "validate").status == 0)
+        }
+
+        @Test func `a key that all users can read is refused`() async throws {
+            defer { server.stop() }
+            let key = "/tmp/key-\(UUID().uuidString)"
+            try Data(String(repeating: "5a", count: 32).utf8).writePrivately(to: key)
+            defer { unlink(key) }
+            try write("agent: {key-file: \(key)}\n")
+            #expect(try await run("agent", "validate").status == 0)
+            chmod(key, 0o644)
+            let open = try await run("agent", "validate")
+            #expect(open.status == 2 && open.errors.contains("chmod o= \(key)"), "\(open)")
         }
 
         @Test func `a crash of the agent is notified with the default settings`() async throws {
@@ -175,7 +202,7 @@
             let agent = try await start()
             let good = read("config.yaml")
             for (line, cause) in [
-                ("miror: a", "line 9: unknown key"), ("state: on", "a change of state needs a restart"),
+                ("miror: a", "line 10: unknown key"), ("state: on", "a change of state needs a restart"),
             ] {
                 try write(good + line)
                 let result = try await run("agent", "reload")
@@ -184,7 +211,7 @@
                 #expect(status.output.contains("seen from node 1"), "\(status)")
             }
             try write(good + "tags: [vip]\nnotify: 'cat >>\(server.folder)/notes # planted-command'\n")
-            #expect(try await run("agent", "validate").errors.contains("line 9: the agent does not move the tag vip"))
+            #expect(try await run("agent", "validate").errors.contains("line 10: the agent does not move the tag vip"))
             #expect(try await run("agent", "reload").output == "reloaded with changes of notify\n")
             let keys = read("gossip.keys")
             #expect(try await run("agent", "keys", "--add").status == 0 && read("gossip.keys").hasPrefix(keys))

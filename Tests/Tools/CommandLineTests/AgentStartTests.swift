@@ -42,7 +42,7 @@
         private func configure(_ more: String = "", hasRuntimeFolder: Bool = true) throws {
             let settings = "agent: {http: \(port), key-file: key, listen: 'bin:127.0.0.1:\(port + 1)'}\n" + more
             for (name, text) in ["key": String(repeating: "a", count: 64), "config.yaml": settings] {
-                try text.write(toFile: "\(server.folder)/\(name)", atomically: true, encoding: .utf8)
+                try Data(text.utf8).writePrivately(to: "\(server.folder)/\(name)")
             }
             if hasRuntimeFolder { try #require(mkdir(runtime, 0o700) == 0) }
         }

@@ -1,7 +1,7 @@
-import BINCapture
 import BINWire
 import Foundation
 import FoundationNetworking
+import LibC
 import TestSupport
 import Testing
 
@@ -35,7 +35,11 @@ import Testing
         let watch = try RunningTool(["gossip", "state", "watch", "trunk", "--count", "2", "--json", "--http", second])
         // A watcher gets only the changes after its connection.
         let watchedPort = try #require(URL(string: second)?.port)
-        #expect(await happens { SocketTable.read()?.sockets.contains { $0.remote.port == watchedPort } == true })
+        func controlSockets() -> Int {
+            let table = (try? WholeFile("/proc/net/unix").contents(upTo: 16 << 20)) ?? []
+            return String(decoding: table, as: UTF8.self).ranges(of: "http/127.0.0.1:\(watchedPort)@").count
+        }
+        #expect(await happens { controlSockets() > 1 })
         #expect(watch.lines.isEmpty)
         try await Task.sleep(for: .milliseconds(300))
         #expect(try await Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
@@ -132,7 +136,7 @@ import Testing
             let (old, new) = (String(repeating: "01", count: 32), String(repeating: "02", count: 32))
             let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
             defer { try? FileManager.default.removeItem(at: file) }
-            try Data(old.utf8).write(to: file)
+            try Data(old.utf8).writePrivately(to: file.path)
             let port = TestPort.next()
             func start(_ id: Int) throws -> RunningTool {
                 try RunningTool([
@@ -144,7 +148,7 @@ import Testing
             #expect(await happens { tools[0].output.contains(#""event":"member_up","node":2"#) })
             #expect(await happens { tools[1].output.contains(#""event":"member_up","node":1"#) })
             for (step, text) in ["\(old)\n\(new)", "\(new)\n\(old)", new].enumerated() {
-                try Data(text.utf8).write(to: file)
+                try Data(text.utf8).writePrivately(to: file.path)
                 for tool in tools { tool.send(SIGHUP) }
                 for tool in tools {
                     #expect(await happens { tool.errors.components(separatedBy: "read again").count == step + 2 })
@@ -154,7 +158,7 @@ import Testing
             for tool in tools.prefix(2) {
                 #expect(await happens { tool.output.contains(#""event":"member_up","node":3"#) })
             }
-            try Data("secret".utf8).write(to: file)
+            try Data("secret".utf8).writePrivately(to: file.path)
             tools[0].send(SIGHUP)
             #expect(await happens { tools[0].errors.contains("nothing is changed") })
             #expect(!tools[0].errors.contains("secret"))
@@ -167,7 +171,7 @@ import Testing
         @Test func `a cluster member with gossip reads its key file again on SIGHUP`() async throws {
             let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
             defer { try? FileManager.default.removeItem(at: file) }
-            try Data(String(repeating: "5a", count: 32).utf8).write(to: file)
+            try Data(String(repeating: "5a", count: 32).utf8).writePrivately(to: file.path)
             let (network, port) = (UInt8.random(in: 70..<250), UInt16(TestPort.next()))
             let arguments = [
                 "join", "--gossip", "--id", "1", "--listen", "bin:127.0.\(network).1:\(port)", "--release", "4.0",

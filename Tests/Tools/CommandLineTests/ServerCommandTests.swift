@@ -77,6 +77,24 @@ import Testing
                 "is node 1"))
     }
 
+    @Test func `diff compares calls`() async throws {
+        let servers = try [StandInServer(1, calls: ["both", "one"]), StandInServer(2, calls: ["both"])]
+        defer { for server in servers { server.stop() } }
+        let tool = try await run(["diff"] + servers.flatMap { ["--mi", $0.fifo] }, on: servers[0], status: 3)
+        #expect(tool.lines == ["sip:a@x  sip:b@x  one  only on node 1"], "\(tool.errors)")
+    }
+
+    @Test func `each form of a contact has a row`() async throws {
+        let servers = try [5060, 5070, 5060].enumerated().map {
+            try StandInServer($0 + 1, users: ["alice@x"], received: "sip:192.0.2.1:\($1)")
+        }
+        defer { for server in servers { server.stop() } }
+        let lines = try await run(["contacts", "--json"] + servers.flatMap { ["--mi", $0.fifo] }, on: servers[0]).lines
+        try #require(lines.count == 2, "\(lines)")
+        #expect(lines[0].contains(":5060") && lines[0].hasSuffix(#""on":[1,3]}"#), "\(lines)")
+        #expect(lines[1].contains(":5070") && lines[1].hasSuffix(#""on":[2]}"#), "\(lines)")
+    }
+
     @Test func `three servers are compared without their local flags`() async throws {
         let servers = try [StandInServer(1), StandInServer(2), StandInServer(3, users: ["bob@x"])]
         defer { for server in servers { server.stop() } }

@@ -91,6 +91,14 @@
             }
             #expect(try await mirror.interrupt(SIGTERM) == 0)
             _ = try await member.interrupt(SIGTERM)
+            for (value, count, status) in [("all[2]:sub(36)", 20, Int32(0)), ("'short'", 19, 1)] {
+                let script = "local all = redis.call('hgetall', KEYS[1]); redis.call('hset', KEYS[1], all[1], \(value))"
+                let edit = try RunningTool(
+                    ["-u", redis.url, "eval", script, "1", "contacts:{location/user7}"], tool: "/usr/bin/redis-cli")
+                try #require(try await edit.end() == 0)
+                let result = try await Tool.run(["contacts", "--store", redis.url, "--json"])
+                #expect(result.lines.count == count && result.status == status, "\(result.errors)")
+            }
         }
 
         @Test(

@@ -66,3 +66,11 @@ struct Tool {
         return Result(status: status, output: try text("output"), errors: try text("errors"))
     }
 }
+
+extension Data {
+    /// Writes a key or a token, which commands refuse if all users can read it.
+    func writePrivately(to path: String) throws {
+        try write(to: URL(fileURLWithPath: path))
+        chmod(path, 0o600)
+    }
+}

@@ -48,7 +48,7 @@ import Testing
 
     @Test func `a token counts without the mark and the spaces around it`() async throws {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
-        try Data("\u{FEFF} 0123456789abcdef \r\n".utf8).write(to: file)
+        try Data("\u{FEFF} 0123456789abcdef \r\n".utf8).writePrivately(to: file.path)
         defer { try? FileManager.default.removeItem(at: file) }
         let console = try RunningTool([
             "console", "\(Tool.captures)/4.0.1/usrloc.pcap", "--http", "127.0.0.1:0", "--token-file", file.path,

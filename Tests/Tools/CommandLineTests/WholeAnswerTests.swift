@@ -33,6 +33,58 @@ import Testing
         #expect(result.lines.count { $0.contains("@192.0.2.1") } == 20, "\(result.errors)")
     }
 
+    /// Returns the packets that `convert` makes of JSON lines.
+    private func converted(_ lines: String) async throws -> (bytes: [UInt8], errors: String) {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let result = try await Tool.run(["convert", "--raw", file.path, "-"], input: Data(lines.utf8))
+        return (Array((try? Data(contentsOf: file)) ?? Data()), result.errors)
+    }
+
+    private func lines(of packet: [UInt8]) async throws -> String {
+        try await Tool.run(["inspect", "--json", "-"], input: Data(packet)).output
+    }
+
+    @Test(arguments: ["4611686018427387904", "4.611686018427388e+18", "4611686018427388000"])
+    func `an id outlasts a tool that rounds it, and can be edited`(rounded: String) async throws {
+        let number = #""contactId":4611686018427387907"#
+        let typed = try await lines(of: inserts()[0]).replacing(
+            /"contactId":\d+(,"contactIdText":"\d+")?/, with: number)
+        let packet = try await converted(typed).bytes
+        let line = try await lines(of: packet)
+        try #require(line.contains(number + #","contactIdText":"4611686018427387907""#), "\(line)")
+        #expect(try await converted(line.replacing(number, with: #""contactId":\#(rounded)"#)).bytes == packet)
+        #expect(try await converted(line.replacing(/,"contactIdText":"\d+"/, with: "")).bytes == packet)
+        let edited = try await converted(line.replacing(number, with: #""contactId":7"#)).bytes
+        #expect(try await lines(of: edited).contains(#""contactId":7,"callid""#))
+    }
+
+    @Test(arguments: [Array("usrloc-contact-repl".utf8), [0x61, 0xFF]])
+    func `a packet that cannot be read converts to its bytes`(capability: [UInt8]) async throws {
+        var writer = PacketWriter()
+        try writer.begin(capability: capability.span.bytes, type: 3, version: 5, framing: .v2_3)
+        try writer.write("cut off")
+        try writer.finish(routing: routing)
+        let result = try await converted(lines(of: writer.copyBytes()))
+        #expect(result.bytes == writer.copyBytes(), "\(result.errors)")
+    }
+
+    @Test func `a missing version is taken only if no other fits`() async throws {
+        var producer = try ReplicationProducer(for: Release(4, 0, 1), routing: routing)
+        let counters = try #require(
+            try producer.profileCounts([ProfileCount(profile: "calls", value: nil, count: 3)]).first)
+        let line = try await lines(of: counters).replacing(/"version":\d+,/, with: "")
+        #expect(try await converted(line).bytes == counters, "the layout tells the version")
+        let vague = try await converted(line.replacing(/"layout":"[^"]*",/, with: ""))
+        #expect(vague.bytes.isEmpty && vague.errors.contains("has no version"), "\(vague.errors)")
+    }
+
+    @Test(arguments: ["cseq=abc", "length!=long", "contact>5", "capability<3"])
+    func `a filter that cannot compare its field says so`(filter: String) async throws {
+        let result = try await Tool.run(["inspect", "--filter", filter, "-"], input: Data(try inserts().joined()))
+        #expect(result.status == 2 && result.errors.contains("in the filter"), "\(result.errors)")
+    }
+
     @Test(arguments: ["inspect", "contacts"]) func `bare packets are read`(command: String) async throws {
         let result = try await Tool.run([command, "--json", "-"], input: Data(try inserts().joined()))
         #expect(result.status == 0 && result.lines.count == 20, "\(result.errors)")

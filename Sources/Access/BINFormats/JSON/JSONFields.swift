@@ -14,7 +14,13 @@ package struct JSONFields: FieldSource {
 
     package var names: [String] {
         guard case .object(let members) = object else { return [] }
-        return members.map(\.name)
+        return members.map(\.name).filter { !$0.hasSuffix("Text") || exactID(String($0.dropLast(4))) == nil }
+    }
+
+    /// Returns the digits that come as a text beside a large id.
+    private func exactID(_ name: String) -> UInt64? {
+        guard object[name] != nil, let id = object[name + "Text"]?.string.flatMap({ UInt64($0) }) else { return nil }
+        return id >= 1 << 53 ? id : nil
     }
 
     /// Returns the value of a field, and notes what to say if it does not fit.
@@ -29,6 +35,11 @@ package struct JSONFields: FieldSource {
         guard var value = value(name, kind) else { return nil }
         // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
         if let digits = value.string { value = .number(digits) }
+        // A tool may have rounded the number. One that differs by more was edited.
+        if meaning == .contactID, case .number(let digits) = value, let id = exactID(name), Double(digits) == Double(id)
+        {
+            return Int64(bitPattern: id)
+        }
         if let names = meaning.flagNames, let array = value.array {
             let strings = array.compactMap(\.string)
             guard strings.count == array.count else { return nil }

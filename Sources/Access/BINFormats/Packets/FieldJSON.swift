@@ -8,6 +8,9 @@ package struct FieldJSON {
     private let output: OutputBuffer
     /// The OpenSIPS releases that the sender may run. They determine the layout of packets inside dialog variables.
     package var releases = ReleaseSet.all
+    /// Whether integers beyond 2⁵³ are written so that they outlast tools that round them, such as jq 1.6. An id then
+    /// also comes as a text, whose name ends with `Text`. Any other such integer has quotes.
+    var protectsLargeIntegers = false
 
     package init(_ output: OutputBuffer) {
         self.output = output
@@ -32,7 +35,9 @@ package struct FieldJSON {
             // Most fields are simple. Comparisons find them faster than the jump tables of the switches.
             if !isInList, node.isSimple {
                 name(node.name, &needsComma)
-                if node.kind != .text {
+                if node.kind == .value64 {
+                    value(node, bytes)
+                } else if node.kind != .text {
                     output.append(node.value)
                 } else if let text = try? node.text.bytes(in: bytes) {
                     json.text(text)
@@ -58,6 +63,7 @@ package struct FieldJSON {
                 }
                 if node.meaning == .variableName { variable = node.text }
                 if node.meaning != .variableValue || !embedded(variable, node.text, bytes) { value(node, bytes) }
+                if protectsLargeIntegers, node.meaning == .contactID, !isInList { appendText(ofID: node) }
                 needsComma = true
             case .beginList, .beginRecords:
                 name(node.name, &needsComma)
@@ -89,6 +95,16 @@ package struct FieldJSON {
         output.append(UInt8(ascii: "}"))
     }
 
+    /// Writes a further member with the digits of an id, if a `Double` cannot hold it.
+    func appendText(ofID node: FieldNode) {
+        guard node.exceedsDouble else { return }
+        output.append(",\"" as StaticString)
+        output.append(node.name)
+        output.append("Text\":\"" as StaticString)
+        output.append(UInt64(bitPattern: node.value))
+        output.append(UInt8(ascii: "\""))
+    }
+
     private func comma(_ needsComma: inout Bool) {
         if needsComma { output.append(UInt8(ascii: ",")) }
         needsComma = false
@@ -109,11 +125,14 @@ package struct FieldJSON {
                 output.append(node.value)
             }
         case .value64:
+            let hasQuotes = protectsLargeIntegers && node.meaning != .contactID && node.exceedsDouble
+            if hasQuotes { output.append(UInt8(ascii: "\"")) }
             if node.isUnsigned {
                 output.append(UInt64(bitPattern: node.value))
             } else {
                 output.append(node.value)
             }
+            if hasQuotes { output.append(UInt8(ascii: "\"")) }
         case .text:
             if let text = try? node.text.bytes(in: bytes) { self.text(text, node.meaning) }
         case .bytes:
@@ -266,6 +285,8 @@ package struct FieldJSON {
 }
 
 extension FieldNode {
+    fileprivate var exceedsDouble: Bool { (isUnsigned ? UInt64(bitPattern: value) : value.magnitude) >= 1 << 53 }
+
     /// Whether the field is one of the frequent texts and numbers whose meaning does not change their JSON.
     @inline(__always)
     fileprivate var isSimple: Bool {

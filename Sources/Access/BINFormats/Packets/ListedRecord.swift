@@ -33,15 +33,22 @@ package struct ListedRecord: Sendable {
         fields.append(FieldNode(meaning == .contactID ? .value64 : .integer, name, meaning, value: number))
     }
 
-    package func writeObject(to output: OutputBuffer) {
-        if let json { return output.append(json.span.bytes) }
+    /// - Parameter protectsID: whether an id beyond 2⁵³ also comes as a text, whose name ends with `Text`.
+    package func writeObject(to output: OutputBuffer, protectsID: Bool = false) {
         let values = FieldJSON(output)
+        defer { output.append(UInt8(ascii: "}")) }
+        if let json {
+            output.append(json.span.bytes.extracting(droppingLast: 1))
+            if protectsID, let id { values.appendText(ofID: id) }
+            return
+        }
         let source = bytes.span.bytes
         output.append(UInt8(ascii: "{"))
         for (index, field) in fields.enumerated() {
             output.append(member: field.name, afterComma: index > 0)
             if isKnown(field) { values.value(field, source) } else { output.append("null" as StaticString) }
         }
+        if protectsID, let id { values.appendText(ofID: id) }
         if let node {
             output.append(",\"node\":" as StaticString)
             write(node: node, to: output)
@@ -54,8 +61,9 @@ package struct ListedRecord: Sendable {
             }
             output.append(UInt8(ascii: "]"))
         }
-        output.append(UInt8(ascii: "}"))
     }
+
+    private var id: FieldNode? { fields.first { $0.meaning == .contactID && isKnown($0) } }
 
     private func write(node: String, to output: OutputBuffer) {
         if let id = Int64(node) { output.append(id) } else { JSONWriter(output: output).string(node) }
@@ -76,9 +84,7 @@ package struct ListedRecord: Sendable {
 
     /// The record as JSON. An id can exceed 2⁵³, so it also comes as a text, whose name ends with `Text`.
     package var object: JSONValue {
-        guard let id = fields.first(where: { $0.meaning == .contactID && isKnown($0) }) else {
-            return .verbatim(storedText)
-        }
+        guard let id else { return .verbatim(storedText) }
         return .verbatim("\(storedText.dropLast()),\"\(id.name)Text\":\"\(UInt64(bitPattern: id.value))\"}")
     }
 

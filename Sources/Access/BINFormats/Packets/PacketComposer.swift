@@ -27,10 +27,29 @@ package final class PacketComposer {
     /// Composes a packet that is to be sent or stored. Also refuses misspelt members, and those that contradict each other.
     package func composeWhole(_ object: JSONValue) throws(Failure) -> Composed {
         let members = PacketObject(object)
+        if let damaged = try members.damaged() { return damaged }
         try members.checkSpelling()
-        let composed = try compose(object)
-        if members.unknownBody(catalogue) == nil { try members.checkAgreement(with: catalogue) }
+        var identity = try members.identity()
+        guard members.unknownBody(catalogue) == nil else { return try compose(object, as: identity) }
+        if identity.version != nil, !members.statesVersion { identity.version = try onlyVersion(of: object, identity) }
+        let composed = try compose(object, as: identity)
+        try members.checkAgreement(of: identity, with: catalogue)
         return composed
+    }
+
+    /// Returns the version for an object that states none. A receiver drops another one, so only one may fit its fields.
+    private func onlyVersion(of object: JSONValue, _ identity: PacketIdentity) throws(Failure) -> Int16 {
+        let versions = catalogue.versions(for: identity)
+        guard versions.count > 1 else { return versions.first ?? 1 }
+        let fitting = versions.filter { version in
+            var candidate = identity
+            candidate.version = version
+            return (try? compose(object, as: candidate)) != nil
+        }
+        guard fitting.count > 1 else { return fitting.first ?? versions[0] }
+        throw Failure(
+            "the object has no version, and its fields fit the versions \(fitting.map(String.init).listed); "
+                + "add the one that its receivers expect")
     }
 
     /// Composes the packets of one JSON object. If the `packets` of an envelope were edited or filtered, returns them instead
@@ -60,8 +79,11 @@ package final class PacketComposer {
     }
 
     package func compose(_ object: JSONValue) throws(Failure) -> Composed {
+        try compose(object, as: PacketObject(object).identity())
+    }
+
+    private func compose(_ object: JSONValue, as identity: PacketIdentity) throws(Failure) -> Composed {
         let members = PacketObject(object)
-        let identity = try members.identity()
         if let body = members.unknownBody(catalogue) { return try compose(body, identity, members) }
         if case .object? = object["error"] {
             throw Failure(
@@ -89,8 +111,9 @@ package final class PacketComposer {
     {
         let routing = try members.routing()
         do throws(WireError) {
+            let name = identity.capability.wireBytes
             try writer.begin(
-                capability: identity.capability, type: identity.type ?? 0, version: identity.version ?? 0,
+                capability: name.span.bytes, type: identity.type ?? 0, version: identity.version ?? 0,
                 framing: identity.framing)
             try writer.writeRaw(body.span.bytes)
             try writer.finish(routing: routing)

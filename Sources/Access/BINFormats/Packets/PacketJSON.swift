@@ -11,7 +11,9 @@ package struct PacketJSON {
     package init(_ output: OutputBuffer) {
         self.output = output
         json = JSONWriter(output: output)
-        fields = FieldJSON(output)
+        var fields = FieldJSON(output)
+        fields.protectsLargeIntegers = true
+        self.fields = fields
     }
 
     package func packet(
@@ -74,7 +76,11 @@ package struct PacketJSON {
             output.appendHex(bytes.extracting(trailing))
             output.append(UInt8(ascii: "\""))
         }
-        if let failure = description.failure { error(at: failure.offset, failure.description) }
+        guard let failure = description.failure else { return }
+        error(at: failure.offset, failure.description)
+        // The fields are incomplete, so only the bytes can give the packet again.
+        output.append(",\"bytes\":" as StaticString)
+        json.hex(bytes)
     }
 
     /// Writes a line for bytes that violate a framing rule.

@@ -11,18 +11,18 @@ struct PacketObject {
     /// The members that `inspect --json` prints.
     private static let names = [
         "time", "transport", "source", "destination", "framing", "length", "version", "capability", "type", "message",
-        "layout", "fields", "routing", "trailing", "error", "packets",
+        "layout", "fields", "routing", "trailing", "error", "packets", "bytes",
     ]
 
     init(_ object: JSONValue) { self.object = object }
 
+    /// Returns the identity of the packet. Without the member `version`, it has the version 1.
     func identity() throws(Failure) -> PacketIdentity {
         if object.array?.isEmpty == false {
             throw Failure("an array is not a packet; jq -c '.[]' prints its objects as lines")
         }
-        guard let capability = try text("capability") else {
-            throw Failure("the object has no capability; a refused packet cannot be composed again")
-        }
+        let name = if let bytes = object["capability"]?.bytes { String(wire: bytes) } else { try text("capability") }
+        guard let capability = name else { throw Failure("the object has no capability") }
         guard let type: Int32 = try number("type") else { throw Failure("the object has no type") }
         let framing = try framing()
         let version: Int16 = try number("version") ?? 1
@@ -30,6 +30,16 @@ struct PacketObject {
         return PacketIdentity(
             capability: capability, type: type, version: framing == .v2_1 ? nil : version, framing: framing,
             layouts: outer.split(separator: "|").map(String.init))
+    }
+
+    var statesVersion: Bool { value("version") != nil }
+
+    /// Returns the bytes of a packet that could not be read; nil for other packets.
+    func damaged() throws(Failure) -> PacketComposer.Composed? {
+        guard case .object? = object["error"] else { return nil }
+        let bytes = object["capability"] == .null ? object["fields"]?.soleBody : object["bytes"]?.bytes
+        guard let bytes else { return nil }
+        return PacketComposer.Composed(bytes: bytes, framing: try framing(), origin: try origin())
     }
 
     func routing() throws(Failure) -> Routing? {
@@ -53,7 +63,9 @@ struct PacketObject {
     func unknownBody(_ catalogue: Catalogue) -> [UInt8]? {
         // A line that was printed without a schema is also valid with one.
         let known = object["message"] == .null ? .declared : catalogue
-        guard let name = object["capability"]?.string, !known.has(capability: name), value("message") == nil else {
+        guard let name = object["capability"]?.bytes.map(String.init(wire:)), !known.has(capability: name),
+            value("message") == nil
+        else {
             return nil
         }
         return object["fields"]?.soleBody
@@ -72,8 +84,7 @@ struct PacketObject {
     }
 
     /// Refuses an object whose packet would be another message than it names, or could not be decoded.
-    func checkAgreement(with catalogue: Catalogue) throws(Failure) {
-        let identity = try identity()
+    func checkAgreement(of identity: PacketIdentity, with catalogue: Catalogue) throws(Failure) {
         let names = catalogue.messageNames(for: identity)
         let name = names.joined(separator: " or ")
         if let message = try text("message"), !names.contains(where: { $0.lowercased() == message.lowercased() }) {

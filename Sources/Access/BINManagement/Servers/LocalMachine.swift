@@ -40,11 +40,13 @@ package struct CaptureFilter: Sendable {
     package let ports: [UInt16]
     /// A host whose segments are left out.
     package let excluded: IPAddress?
+    /// Whether the segments that this host sends are kept all the same.
+    package let hearsExcluded: Bool
 
     /// The filter in the syntax of tcpdump.
     fileprivate var expression: String {
         let all = ports.map { "tcp port \($0)" }.joined(separator: " or ")
-        return excluded.map { "(\(all)) and not host \($0)" } ?? all
+        return excluded.map { "(\(all)) and not \(hearsExcluded ? "dst " : "")host \($0)" } ?? all
     }
 }
 

@@ -170,18 +170,20 @@ package struct LocalTraffic: Sendable {
     /// Passes the packets of the server's clusters to `receive`, until the task is cancelled.
     /// - Parameters:
     ///   - cluster: the only cluster to watch; nil for all.
+    ///   - withAgent: whether to pass the packets that an agent writes to the server, too.
     ///   - gap: called after the system has dropped frames.
     ///   - broke: called with a peer whose connection has a fault.
     ///   - receive: also gets the peer to whose address the packet goes.
     /// - Throws: the reason why the traffic cannot be read.
     package func watch(
-        cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Fault) -> Void,
+        cluster: Int32?, withAgent: Bool = false, gap: @escaping @Sendable () -> Void,
+        broke: @escaping @Sendable (Int32, Fault) -> Void,
         other: @escaping @Sendable (Event, PacketOrigin) -> Void,
         receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
     ) async throws(TrafficObstacle) {
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
         while true {
-            try await capture(in: cluster) {
+            try await capture(in: cluster, withAgent: withAgent) {
                 var sink = Sink(
                     clusters: clusters, known: Set(server.clusters.keys), peers: peers, broke: broke, other: other,
                     body: receive)
@@ -203,11 +205,14 @@ package struct LocalTraffic: Sendable {
         }
     }
 
-    private func capture(in cluster: Int32?, to receiver: LocalMachine.FrameReceiver?) async throws(TrafficObstacle) {
+    private func capture(in cluster: Int32?, withAgent: Bool = false, to receiver: LocalMachine.FrameReceiver?)
+        async throws(TrafficObstacle)
+    {
         guard !isEncrypted(in: cluster) else { throw .encrypted }
         guard !ports.isEmpty else { throw .noPeers }
         do {
-            try await Current.machine.capture(CaptureFilter(ports: ports, excluded: agent), to: receiver)
+            try await Current.machine.capture(
+                CaptureFilter(ports: ports, excluded: agent, hearsExcluded: withAgent), to: receiver)
         } catch {
             throw "\(error)".contains("permi") ? .notPermitted : .failed(error)
         }

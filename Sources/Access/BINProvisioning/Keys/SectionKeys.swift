@@ -2,6 +2,7 @@
 enum AgentKey: String, SettingKey {
     case http
     case tokenFile = "token-file"
+    case readTokenFile = "read-token-file"
     case tokenFor = "token-for"
     case keyFile = "key-file"
     case listen, neighbours, row, site, groups, sip
@@ -11,7 +12,8 @@ enum AgentKey: String, SettingKey {
         switch self {
         case .http: SettingHelp("the address of the page and the API", default: "`127.0.0.1:5580`")
         case .tokenFile: SettingHelp("the file with the token. Addresses beyond loopback need one")
-        case .tokenFor: SettingHelp("`writes` if reading on loopback needs no token", default: "`all`")
+        case .readTokenFile: SettingHelp("the file with the token that only reads", default: "set by the package")
+        case .tokenFor: SettingHelp("`writes` if local users may read without a token", default: "`all`")
         case .keyFile: SettingHelp("the file with the keys that all agents share", default: "set by the package")
         case .listen:
             SettingHelp(

@@ -11,9 +11,7 @@
                 unreadable += 1
                 return true
             }
-            guard unreadable == 0 else {
-                throw StoreFailure("Redis has \(unreadable.counted("record")) in a newer or foreign form")
-            }
+            guard unreadable == 0 else { throw RedisValue.failure(unreadable: unreadable) }
         }
 
         mutating func currency() throws(StoreFailure) -> StoreCurrency { try cluster.currency() }
@@ -21,14 +19,14 @@
         mutating func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             var records: [ListedRecord] = []
             for name in user.likelyNames {
-                records += RedisReader.records(in: try cluster.hash("contacts", "location/\(name)"), at: time)
+                records += try RedisReader.records(in: cluster.hash("contacts", "location/\(name)"), at: time)
             }
             guard records.isEmpty else { return records }
             // The contacts may be in another table, or have a domain. The server looks for them.
             var scan = try RedisScan("contacts", matching: "*/\(RedisScan.pattern(user.user))*", &cluster)
             while records.count < 1000, let hashes = try scan.next(from: &cluster) {
                 for (key, fields) in hashes where user.has(String(key.drop { $0 != "/" }.dropFirst())) {
-                    records += RedisReader.records(in: fields, at: time)
+                    records += try RedisReader.records(in: fields, at: time)
                 }
             }
             return records
@@ -45,7 +43,7 @@
             while page.records.count < query.limit, let hashes = try scan.next(from: &cluster, count: batch) {
                 let before = page.records.count
                 for (_, fields) in hashes {
-                    page.records += RedisReader.records(in: fields, at: query.time).filter { record in
+                    page.records += try RedisReader.records(in: fields, at: query.time).filter { record in
                         word.map { word in names.contains { word.isFound(in: record.cell($0)) } } ?? true
                     }
                 }
@@ -56,13 +54,14 @@
             return page
         }
 
-        private static func records(in fields: [String: String], at time: UInt64) -> [ListedRecord] {
-            fields.sorted { $0.key < $1.key }.compactMap { _, value in
-                guard value.utf8.count > RedisStore.sortKeyLength, RedisStore.isCurrent(value, at: time) else {
-                    return nil
-                }
-                return ListedRecord(json: String(value.dropFirst(RedisStore.sortKeyLength)))
+        private static func records(in fields: [String: String], at time: UInt64) throws(StoreFailure) -> [ListedRecord]
+        {
+            let values = fields.sorted { $0.key < $1.key }.map(\.value).filter { RedisStore.isCurrent($0, at: time) }
+            let records = values.compactMap { RedisValue.object(in: $0).flatMap(ListedRecord.init(json:)) }
+            guard records.count == values.count else {
+                throw RedisValue.failure(unreadable: values.count - records.count)
             }
+            return records
         }
     }
 #endif

@@ -108,18 +108,20 @@
         }
 
         /// Calls `body` with the JSON text of each record, in any order, until `body` returns false.
+        /// - Throws: also after all other records, if some are in a form that no mirror writes.
         public mutating func forEach(_ kind: RecordKind, _ body: (String) -> Bool) throws(StoreFailure) {
             try forEach(kind.rawValue, body)
         }
 
         mutating func forEach(_ kind: String, _ body: (String) -> Bool) throws(StoreFailure) {
+            var (unreadable, isWanted) = (0, true)
             try cluster.forEachHash(kind) { fields in
-                // Skips values that are too short for a sort key, because no mirror wrote them.
-                fields.values.allSatisfy { value in
-                    value.utf8.count <= RedisStore.sortKeyLength
-                        || body(String(value.dropFirst(RedisStore.sortKeyLength)))
-                }
+                let objects = fields.values.compactMap(RedisValue.object(in:))
+                unreadable += fields.count - objects.count
+                isWanted = objects.allSatisfy(body)
+                return isWanted
             }
+            guard unreadable == 0 || !isWanted else { throw RedisValue.failure(unreadable: unreadable) }
         }
     }
 #endif

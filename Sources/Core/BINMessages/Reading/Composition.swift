@@ -63,6 +63,11 @@ extension Catalogue {
         Set(candidates(for: identity).map(\.name.description)).sorted()
     }
 
+    /// Returns the declared versions of the message of `identity`, in ascending order. Its own version does not matter.
+    package func versions(for identity: PacketIdentity) -> [Int16] {
+        Set(layouts(for: identity).filter { $0.framing == identity.framing }.compactMap(\.identity.version)).sorted()
+    }
+
     /// Returns whether the packets of `identity` end with their routing.
     package func hasTrailer(_ identity: PacketIdentity) -> Bool {
         let name = Array(identity.capability.utf8)
@@ -101,12 +106,17 @@ extension Catalogue {
         throw first ?? .undeclared("\(identity.capability) type \(type) version \(version)")
     }
 
-    /// Returns the layouts that `identity` allows, newest first.
-    private func candidates(for identity: PacketIdentity) -> [MessageCandidate] {
+    /// Returns the layouts that `identity` allows in any version and framing.
+    private func layouts(for identity: PacketIdentity) -> [MessageCandidate] {
         let families = capabilities.filter { $0.name == identity.capability }.flatMap(\.families)
-        let allowed = families.filter { $0.type == identity.type }.flatMap(\.candidates).filter { candidate in
+        return families.filter { $0.type == identity.type }.flatMap(\.candidates).filter { candidate in
             identity.layouts.isEmpty || candidate.layouts.contains { identity.layouts.contains($0.name) }
         }
+    }
+
+    /// Returns the layouts that `identity` allows, newest first.
+    private func candidates(for identity: PacketIdentity) -> [MessageCandidate] {
+        let allowed = layouts(for: identity)
         let exact = allowed.filter { candidate in
             candidate.framing == identity.framing
                 && (candidate.identity.version == identity.version || (identity.type == nil && identity.version == nil))

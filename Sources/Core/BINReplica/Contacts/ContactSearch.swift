@@ -60,17 +60,33 @@ extension ContactStore {
         var place = firstContact(of: aor)
         var last: UInt32 = 0
         var found: SearchResult = .notFound
+        let wanted = if case .parameters = search.mode { UInt16(0) } else { digest(of: uri, in: aor) }
         while place != 0 {
-            let contact = view(at: place)
-            if case .notFound = found, !(rules.hidesDeleted && contact.expires == 10),
-                isMeant(contact, search.mode, uri: uri, callID: callID, packet: packet)
-            {
-                found = judge(contact, place, search, callID: callID)
+            if case .notFound = found, mayHave(wanted, at: place) {
+                let contact = view(at: place)
+                if !(rules.hidesDeleted && contact.expires == 10),
+                    isMeant(contact, search.mode, uri: uri, callID: callID, packet: packet)
+                {
+                    found = judge(contact, place, search, callID: callID)
+                }
             }
             last = place
             place = arena.load32(place, ContactField.next)
         }
         return (found, last)
+    }
+
+    /// Returns the digest by which a search skips the other contacts of an AoR; 0 if it has too few to gain from that.
+    @inline(__always)
+    func digest(of uri: RawSpan, in aor: UInt32) -> UInt16 {
+        arena.load16(aor, AoRField.contactCount) < 4 ? 0 : SIPURI(uri).digest
+    }
+
+    /// Returns false if the URI of a contact certainly differs from the one with a digest.
+    @inline(__always)
+    func mayHave(_ digest: UInt16, at place: UInt32) -> Bool {
+        let stored = digest == 0 ? 0 : arena.load16(place, ContactField.digest)
+        return stored == 0 || stored == digest
     }
 
     private func isMeant(

@@ -71,9 +71,10 @@ extension ContactStore {
         if rules.isStrict { return try merge(record, aor, number, hash, message, &changes) }
         if wasRemoved(record, message), ignoresOvertaken(record.aor, message, &changes) { return }
         doubtTwins(record.aor, record.contact, (record.lastModified, record.expires), message, &changes)
-        guard
-            let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet, isInsert: !isUpdate)
-        else {
+        // A read shows what the server has, whatever the guess.
+        let keepsTwins = matchingChecks != nil && !message.isChange
+        let match = message.layout.hasMatch ? record.match : nil
+        guard let mode = keepsTwins ? .uriAndCallID : searchMode(match, in: message.packet, isInsert: !isUpdate) else {
             return changes.ignore(.contact(nil, of: aor.map { handle(aor: $0) }), .unknownMatchMode)
         }
         guard let aor else {
@@ -83,6 +84,7 @@ extension ContactStore {
         let found = find(
             search, in: aor, uri: message.bytes(record.contact), callID: message.bytes(record.callID),
             packet: message.packet)
+        if matchingChecks != nil, !isUpdate { weighGuess(found.result, for: record, in: aor, message, &changes) }
         guard isUpdate || rules.looksUpOnInsert else {
             return try insert(record, into: aor, behind: found.last, number, hash, isUpdate: false, message, &changes)
         }
@@ -92,6 +94,24 @@ extension ContactStore {
         case .old(let place): ignore(place, of: aor, .olderCSeq, &changes)
         case .same(let place): ignore(place, of: aor, .sameCSeq, &changes)
         case .match(let place): update(place, of: aor, with: record, isUpdate: isUpdate, message, &changes)
+        }
+    }
+
+    /// Collects the evidence about a guessed `matching_mode`, given the result of the search for an inserted contact.
+    private mutating func weighGuess(
+        _ found: SearchResult, for record: borrowing ContactRecord, in aor: UInt32, _ message: borrowing ContactMessage,
+        _ changes: inout ReplicaChanges
+    ) {
+        let callID = message.bytes(record.callID)
+        switch found {
+        case .match(let place) where matchingChecks != 0 && !view(at: place).callID.isEqual(callID):
+            // A server that matches by Call-ID has kept both contacts.
+            changes.doubtedAoR = message.bytes(record.aor).array
+        case .notFound where !message.isChange && !hasReadTwins:
+            let search = ContactSearch(mode: .uri, cseq: 0)
+            let twin = find(search, in: aor, uri: message.bytes(record.contact), callID: callID, packet: message.packet)
+            if case .match = twin.result { hasReadTwins = true }
+        default: break
         }
     }
 

@@ -93,6 +93,7 @@ extension ContactStore {
         arena.store64(place, ContactField.serial, serial ?? takeSerial())
         arena.store16(place, ContactField.units, UInt16(units - linkUnits))
         arena.store32(place, ContactField.aor, aor)
+        arena.store16(place, ContactField.digest, digest(of: view(at: place).uri, in: aor))
         guard linkKeys(place) else {
             arena.release(start, units: units)
             throw .limit(.memory)

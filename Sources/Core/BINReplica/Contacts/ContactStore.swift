@@ -21,6 +21,10 @@ public struct ContactStore: Sendable {
     var restoresContacts = false
     /// See ``ReplicaConfiguration/infersMatching``.
     var infersMatching = false
+    /// See ``ReplicaConfiguration/matchingChecks``.
+    var matchingChecks: Int?
+    /// Whether a sync or a list has had two contacts with one URI, as only servers that match by Call-ID keep them.
+    var hasReadTwins = false
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
     var keptPositions: HashOrder?

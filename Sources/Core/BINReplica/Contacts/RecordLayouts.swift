@@ -55,8 +55,10 @@ enum ContactField {
     /// The offsets of two numbers of ``SharedTexts``, 16 bits each. A number is 0 if the record has the text itself.
     static let sharedUserAgent = 84
     static let sharedSocket = 86
+    /// The offset of the ``SIPURI/digest`` of the contact. It is 0 in an AoR that had few contacts.
+    static let digest = 88
     /// The offset of the lengths of all texts, 16 bits each.
-    static let lengths = 88
+    static let lengths = 90
     static var texts: Int { lengths + 2 * ContactText.count }
 }
 

@@ -141,6 +141,14 @@ struct SIPURI: ~Escapable {
             && other.parametersAgree(with: self) && range(headers, isEqualTo: other, other.headers)
     }
 
+    /// A hash of user and host that is equal for equivalent URIs, and never 0.
+    var digest: UInt16 {
+        var (hash, position) = (FNVHash(), user.lowerBound)
+        while position < user.upperBound { hash.combine(UInt64(SIPURI.unescaped(bytes, &position, user.upperBound))) }
+        for index in host { hash.combine(UInt64(SIPURI.lowercased(bytes.uint8(uncheckedAt: index)))) }
+        return max(1, UInt16(truncatingIfNeeded: hash.value ^ hash.value >> 32))
+    }
+
     /// Returns whether the URIs agree in the parameters `names`. Parameters that only one URI has are ignored (UL-4).
     func agrees(with other: borrowing SIPURI, on names: [Text], in source: RawSpan) -> Bool {
         for text in names {

@@ -54,6 +54,15 @@ package struct ChangeQueue: Sendable {
         if bytes > limit { overflow(at: copy replica, clock) }
     }
 
+    /// Queues a change that has come as a value, and that `replica` has already.
+    mutating func append(_ change: ClusterChange, of replica: borrowing Replica, limit: Int, _ clock: ChangeClock) {
+        guard !isBehind, let record = change.record, kinds.contains(record.kind) else { return }
+        changes.append(change)
+        if isDetailed { details.append(ChangeDetails(time: clock.now, notBefore: staleSince, node: nil)) }
+        bytes += record.size
+        if bytes > limit { overflow(at: copy replica, clock) }
+    }
+
     /// Notes that a read has replaced the records.
     ///
     /// A reader with details must get each later change as it came. A difference would hide a short call.

@@ -37,7 +37,7 @@ package struct Follower: Sendable {
     /// The result of the latest packet.
     package private(set) var changes = ReplicaChanges()
     /// The number of hash buckets for dialogs on a server; nil until a read has shown it.
-    package private(set) var dialogBuckets: UInt32?
+    package var dialogBuckets: UInt32?
     private var bucketOrder = BucketOrder()
     private var gapCounts: [Kind: Int] = [:]
     package private(set) var followed: [Kind] = []
@@ -70,6 +70,35 @@ package struct Follower: Sendable {
         rules.matchingMode = matchesCallID ? .uriAndCallID : .uri
         self.init(rules)
         releases.common = release
+    }
+
+    /// Creates a follower that gets ``RelayedChanges`` instead of packets and reads.
+    package init(relayedWithSeed seed: UInt64) {
+        var rules = ReplicaConfiguration(release: .newest, seed: seed)
+        rules.keepCountersForEver()
+        self.init(rules)
+        // The other copy may have begun with a list.
+        hasLists = true
+    }
+
+    /// Lets reads show how the servers match contacts, unless the caller has stated it.
+    ///
+    /// Until one has two contacts with one URI, the copy matches by URI, as most servers do. The first contacts that this
+    /// replaces are in doubt, so that a read follows.
+    package mutating func findMatchingUnlessStated() {
+        if replica.configuration.matchingMode == .uri { replica.guessMatching(checks: 3) }
+    }
+
+    /// Corrects a guessed matching mode by the contacts that a read has given.
+    private mutating func learnMatching(from fresh: inout Replica) {
+        guard let checks = replica.configuration.matchingChecks else { return }
+        guard !fresh.contacts.hasReadTwins else {
+            fresh.setMatchingMode(nil)
+            return replica.setMatchingMode(nil)
+        }
+        let left = doubted.isEmpty ? checks : max(0, checks - 1)
+        fresh.guessMatching(checks: left)
+        replica.guessMatching(checks: left)
     }
 
     /// Takes the rules of the copied server. Those of its release apply from the next read on.
@@ -201,6 +230,27 @@ package struct Follower: Sendable {
         }
     }
 
+    /// Applies a change of another copy. Returns why its record is lost; nil if it is not.
+    mutating func receive(_ change: ClusterChange) -> String? {
+        guard let record = change.record else { return nil }
+        if let loss = replica.set(record, isPresent: change.name == .added || change.name == .updated) { return loss }
+        var index = queues.startIndex
+        while index != queues.endIndex {
+            queues.values[index].append(change, of: replica, limit: queueLimit, clock)
+            queues.formIndex(after: &index)
+        }
+        return nil
+    }
+
+    /// Calls the copy current, because the other copy is. Readers get the records that it lacks as a difference.
+    mutating func endGap(without missing: [ClusterRecord]) {
+        var fresh = replica
+        for record in missing { _ = fresh.set(record, isPresent: false) }
+        for kind in Set(missing.map(\.kind)) { adopt(kind, of: fresh) }
+        recoveries = [:]
+        markQueues()
+    }
+
     /// Returns the release in which the packet was read.
     private mutating func apply(
         _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, from node: Int32, in known: Release?
@@ -301,6 +351,7 @@ package struct Follower: Sendable {
             return
         }
         rests[kind] = uptime + (uptime - start) * 2
+        if kind == .contact { learnMatching(from: &fresh) }
         for packet in recoveries[kind]?.held ?? [] {
             changes.removeAll()
             unsafe fresh.apply(

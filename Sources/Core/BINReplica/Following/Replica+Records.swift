@@ -27,15 +27,13 @@ extension Replica {
 
     /// Returns the stored contact or running call that has the id of a record.
     package func record(like record: ClusterRecord) -> ClusterRecord? {
-        let candidates: [ClusterRecord] =
-            switch record {
-            case .contact(let contact): contacts.siblings(of: contact).map(ClusterRecord.contact)
-            case .dialog(let call):
-                dialogs.dialogs(callID: call.callID).compactMap(dialogs.dialog).filter { !$0.hasEnded }.map(
-                    ClusterRecord.dialog)
-            default: []
-            }
-        return candidates.first { $0.id == record.id }
+        switch record {
+        case .contact(let contact): contacts.twin(of: contact).flatMap(contacts.exactCopy).map(ClusterRecord.contact)
+        case .dialog(let call):
+            dialogs.dialogs(callID: call.callID).compactMap(dialogs.dialog).filter { !$0.hasEnded }
+                .map(ClusterRecord.dialog).first { $0.id == record.id }
+        case .profile, .pipe: nil
+        }
     }
 
     /// Passes the latest changes to `body` as values. The replica must not have changed since.

@@ -55,7 +55,8 @@ extension ContactStore {
         return place != nil
     }
 
-    private func twin(of listed: Contact) -> ContactHandle? {
+    /// Returns the stored contact with the AoR, the URI and the Call-ID of a value.
+    func twin(of listed: Contact) -> ContactHandle? {
         let (texts, record) = (listed.texts, listed.record)
         guard let aor = addressOfRecord(texts.bytes(of: record.aor), domain: texts.bytes(of: record.domain)) else {
             return nil

@@ -174,6 +174,16 @@ public struct PipeStore: Sendable {
         if before == nil { changes.ignore(subject, .limit(.peers)) } else { changes.append(subject, .updated) }
     }
 
+    /// Takes all counts of a record of another store, or removes the pipe. Returns false if there is no room.
+    mutating func set(_ record: PipeRecord, isPresent: Bool, at now: ReplicaTime) -> Bool {
+        if let known = pipes.index(of: record.name) { pipes.remove(at: known) }
+        guard isPresent else { return true }
+        var pipe = PipeCounter(algorithm: record.algorithm, flags: record.flags, limit: record.limit, lastUse: now)
+        pipe.peers = PeerCounts(record.nodes, at: now)
+        _ = pipe.clusters.set(0, PeerCounts.rest(of: record.total, beside: record.nodes), at: now)
+        return add(pipe, as: record.name) != nil
+    }
+
     // MARK: Broadcasts
 
     /// Returns the counts to broadcast (RL-7, RL-8), ordered by name. Counts of 0 are included.

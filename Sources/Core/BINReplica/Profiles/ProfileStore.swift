@@ -191,6 +191,26 @@ public struct ProfileStore: Sendable {
         return known == nil ? .inserted : before == record.counter ? nil : .updated
     }
 
+    /// Takes all counts of a record of another store, or removes them. Returns false if there is no room.
+    mutating func set(_ record: ProfileRecord, isPresent: Bool, at now: ReplicaTime) -> Bool {
+        let (name, value) = (record.profile, record.value ?? "")
+        guard let index = profiles.index(of: name) ?? (try? add(name, hasValues: record.value != nil)) else {
+            return false
+        }
+        let known = profiles.values[index].counters.index(of: value)
+        guard isPresent else {
+            if let known {
+                profiles.values[index].counters.remove(at: known)
+                valueCount -= 1
+            }
+            return true
+        }
+        guard let place = known ?? (try? addCounter(value, to: index)) else { return false }
+        profiles.values[index].counters.values[place] = Counter(
+            own: PeerCounts.rest(of: record.total, beside: record.nodes), peers: PeerCounts(record.nodes, at: now))
+        return true
+    }
+
     // MARK: Counts of this node
 
     /// Sets the number of this node's dialogs in a profile. For a profile with values, sets the number for `value`.

@@ -21,6 +21,9 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether ``matchingMode`` is unknown. The replica then expects that each sender has had the same contacts, so that
     /// an insert means a new contact, and an update a stored one.
     package var infersMatching = false
+    /// If ``matchingMode`` is only the usual one: how many further reads are to check a contact that it has replaced.
+    /// Nil if it is no guess.
+    var matchingChecks: Int?
     /// The contact tables of the node; nil to accept all tables.
     public var domains: [String]?
     public var contactLimits = ContactLimits()
@@ -65,7 +68,7 @@ public struct Replica: Sendable {
     /// The rate-limit pipes of all nodes, including the replicated one.
     public var pipes: PipeStore
     /// The number of changes so far, without ignored messages.
-    public private(set) var sequence: UInt64 = 0
+    public internal(set) var sequence: UInt64 = 0
     /// The latest time that a caller passed.
     public private(set) var time = ReplicaTime(milliseconds: 0)
 
@@ -92,6 +95,7 @@ public struct Replica: Sendable {
             hasContactIndexes: configuration.hasContactIndexes, seed: configuration.seed)
         contacts.restoresContacts = configuration.restoresContacts
         contacts.infersMatching = configuration.infersMatching
+        contacts.matchingChecks = configuration.matchingChecks
         if configuration.keepsHashes {
             (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), HashOrder())
         }
@@ -111,8 +115,13 @@ public struct Replica: Sendable {
     package mutating func setMatchingMode(_ mode: ContactRules.MatchingMode?) {
         configuration.matchingMode = mode ?? .uri
         configuration.infersMatching = mode == nil
+        guessMatching(checks: nil)
         contacts.rules.matchingMode = configuration.matchingMode
         contacts.infersMatching = configuration.infersMatching
+    }
+
+    mutating func guessMatching(checks: Int?) {
+        (configuration.matchingChecks, contacts.matchingChecks) = (checks, checks)
     }
 
     /// Applies a packet with contacts, dialogs or counters; ignores others. Unpack envelopes first (`EnvelopeOpener`).

@@ -77,7 +77,7 @@ public struct ContactComparison: Sendable {
 extension [ContactComparison.Field] {
     /// Returns those of these fields in which versions of a contact differ.
     /// - Parameter tolerance: the number of seconds by which times of expiry may differ.
-    func differing(in versions: [Contact], by tolerance: UInt64 = 0) -> Self {
+    package func differing(in versions: [Contact], by tolerance: UInt64 = 0) -> Self {
         guard let first = versions.first else { return [] }
         return filter { field in
             versions.dropFirst().contains { other in

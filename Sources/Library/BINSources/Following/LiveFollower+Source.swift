@@ -25,7 +25,10 @@ extension LiveFollower: SourceObserver {
 
     /// Becomes an observer of a source that does not run yet. A live one also needs ``recover(from:)``.
     package func attach(to source: any ClusterSource) {
-        act { $0.order = source.order }
+        act { follower in
+            follower.order = source.order
+            if source.isLive { follower.findMatchingUnlessStated() }
+        }
         if source.isLive { tick() }
         source.add(self)
     }

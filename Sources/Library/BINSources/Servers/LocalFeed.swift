@@ -17,9 +17,12 @@ final class LocalFeed: Sendable {
     private let poll: ServerPoll
     private let observers: SourceObservers
     private let changes: SharedValue<LocalChanges>
+    private let hearsAgent: Bool
     private let start = TimePoint.now
 
-    init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers) {
+    /// - Parameter hearsAgent: whether the changes that an agent writes to the server count, too.
+    init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers, hearsAgent: Bool) {
+        self.hearsAgent = hearsAgent
         self.traffic = SharedValue(traffic)
         self.id = id
         self.poll = poll
@@ -81,7 +84,7 @@ final class LocalFeed: Sendable {
     private func read(_ traffic: LocalTraffic, cluster: Int32?) async throws -> LocalTraffic {
         while true {
             do throws(TrafficObstacle) {
-                try await traffic.watch(cluster: cluster) {
+                try await traffic.watch(cluster: cluster, withAgent: hearsAgent) {
                     self.observers.note(.framesLost)
                     self.act { $0.captureOverflowed() }
                 } broke: { peer, fault in

@@ -13,6 +13,8 @@ package final class ServerSource: ClusterSource {
     /// The only cluster to show; nil for all.
     private let cluster: Int32?
     private let poll: ServerPoll
+    /// Whether a copy must stay equal to the local server, without the help of its agent.
+    private let isFollowed: Bool
     private let supplement: (any SourceSupplement)?
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
@@ -25,19 +27,20 @@ package final class ServerSource: ClusterSource {
     ///   - complete: adds to each examination of a server.
     package init(
         _ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:],
-        supplement: (any SourceSupplement)? = nil,
+        supplement: (any SourceSupplement)? = nil, isFollowed: Bool = false,
         completing complete: @escaping @Sendable (inout ServerExamination) -> Void = { _ in }
     ) {
         self.group = group
         self.cluster = cluster
         self.supplement = supplement
+        self.isFollowed = isFollowed
         poll = ServerPoll(group, others: others, completing: complete)
     }
 
     /// Creates a source for a follower. Throws an error unless the traffic of a server can be read.
     package convenience init(following group: ServerGroup) async throws {
         _ = try group.clusters(only: nil)
-        self.init(group, cluster: nil)
+        self.init(group, cluster: nil, isFollowed: true)
         await findTraffic()
         try await requireChanges()
     }
@@ -119,7 +122,9 @@ package final class ServerSource: ClusterSource {
             observers.note(.noTraffic(.encrypted, cluster: cluster))
         }
         hasStarted.update { $0 = true }
-        let feed = LocalFeed(of: local, id: id, poll: poll, observers: supplement?.gate(before: observers) ?? observers)
+        let feed = LocalFeed(
+            of: local, id: id, poll: poll, observers: supplement?.gate(before: observers) ?? observers,
+            hearsAgent: isFollowed)
         await withDiscardingTaskGroup { [poll, cluster, group, supplement] tasks in
             tasks.addTask {
                 await poll.run(

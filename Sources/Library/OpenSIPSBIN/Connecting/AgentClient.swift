@@ -56,14 +56,20 @@ final class AgentClient: Sendable {
         }
         let entries = (agents ?? "127.0.0.1").split { $0 == "," || $0.isWhitespace }
         calls = try (entries.isEmpty ? [""] : entries).map { entry throws(ClusterError) in
-            var call = try Self.call(to: entry, options)
+            var call = try Self.call(to: entry, hasToken: token != nil, options)
             call.authorization = words?.first.map { "Bearer \($0)" }
             return call
         }
         (timeout, logger) = (options.timeout, options.logger)
     }
 
-    private static func call(to entry: Substring, _ options: Cluster.Options) throws(ClusterError) -> HTTPCall {
+    init(_ call: HTTPCall, _ options: Cluster.Options) {
+        (calls, timeout, logger) = ([call], options.timeout, options.logger)
+    }
+
+    private static func call(to entry: Substring, hasToken: Bool, _ options: Cluster.Options) throws(ClusterError)
+        -> HTTPCall
+    {
         let isEncrypted = entry.hasPrefix("https://")
         var text = entry.dropFirst(isEncrypted ? 8 : entry.hasPrefix("http://") ? 7 : 0)
         if text.hasSuffix("/") { text = text.dropLast() }
@@ -72,7 +78,8 @@ final class AgentClient: Sendable {
             throw ClusterError(
                 .invalidSetting, "'\(String(entry).printable)' is not the address of an agent, such as 10.0.0.1:5580")
         }
-        var call = HTTPCall(address, timeout: .seconds(2))
+        let usesPort = hasToken || isEncrypted
+        var call = usesPort ? HTTPCall(address, timeout: .seconds(2)) : HTTPCall(service: address, timeout: .seconds(2))
         guard isEncrypted else { return call }
         #if TLS
             var tls = options.tls ?? TLSOptions()
@@ -195,7 +202,9 @@ final class AgentClient: Sendable {
         let line = String(decoding: body.prefix { $0 != UInt8(ascii: "\n") }.prefix(200), as: UTF8.self).printable
         return switch status {
         case .unauthorized:
-            ClusterError(.invalidSetting, "\(agent) \(call.authorization == nil ? "needs a" : "has another") token")
+            ClusterError(
+                .invalidSetting,
+                "\(agent) \(call.authorization == nil ? "needs a token" : "has another token, or this one only reads")")
         case _ where status == .notFound || status == .methodNotAllowed || line.hasPrefix("<"):
             ClusterError(.unavailable, "\(call.server) is not an agent, or one of a version that serves no programs")
         case .misdirectedRequest: ClusterError(.invalidSetting, "\(agent): \(line)")

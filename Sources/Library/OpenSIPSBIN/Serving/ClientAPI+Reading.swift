@@ -34,6 +34,7 @@ extension ClientAPI {
             servers: isPassedOn ? [] : await host.servers(), gap: access.follower.gap(using: kinds))
         var members = status.members + [("earliest", .string("\(hub.earliest)"))]
         members += [("node", host.node.map { .of($0) } ?? .null), ("majority", .bool(host.hasMajority))]
+        if let buckets = access.follower.act({ $0.dialogBuckets }) { members.append(("dialogBuckets", .of(buckets))) }
         if request.isSet("epochs") { members.append(("epochs", .array(await epochs(ofPeers: !isPassedOn)))) }
         return .json(JSONValue.object(members).text)
     }

@@ -19,7 +19,7 @@ extension AgentRoute {
             let operation = members(item["get"]).filter { $0.name != "responses" } + [("responses", .object(responses))]
             return (name: name, value: JSONValue.object([("get", .object(operation + [("tags", ["console"])]))]))
         }
-        for route in all where !paths.contains(where: { $0.name == route.path }) {
+        for route in all where route.topic != .control && !paths.contains(where: { $0.name == route.path }) {
             let operations = all.filter { $0.path == route.path }.map {
                 ($0.method.rawValue.lowercased(), $0.operation)
             }

@@ -1,4 +1,5 @@
 import BINHTTPClient
+import BINWeb
 import BINWire
 package import NIOHTTP1
 
@@ -11,7 +12,7 @@ package struct AgentRoute: Sendable {
     /// The group of a route in the description.
     enum Topic: Sendable {
         case health, description, doctor, agents, history, report, keys, notify, planned, healing, failover, programs,
-            gossip
+            gossip, control
     }
 
     /// A body, as its media type and the name of its schema in `agent-schemas.json`.
@@ -31,9 +32,7 @@ package struct AgentRoute: Sendable {
         var isRequired = false
     }
 
-    package let method: HTTPMethod
-    /// A last part in braces stands for the rest of the path.
-    let path: String
+    let http: HTTPRoute
     let topic: Topic
     /// The name of the operation in generated clients.
     let name: String
@@ -44,21 +43,18 @@ package struct AgentRoute: Sendable {
     let handler: Handler
 
     init(
-        _ method: HTTPMethod, _ path: String, _ topic: Topic, _ name: String, _ summary: String,
+        _ method: HTTPMethod, _ path: String, needs right: HTTPRight, _ topic: Topic, _ name: String, _ summary: String,
         _ parameters: [Parameter] = [], body: Content? = nil, gives answers: Content..., by handler: @escaping Handler
     ) {
-        (self.method, self.path, self.topic, self.name, self.summary) = (method, path, topic, name, summary)
+        http = HTTPRoute(method, path, needs: right)
+        (self.topic, self.name, self.summary) = (topic, name, summary)
         (self.parameters, self.body, self.answers, self.handler) = (parameters, body, answers, handler)
     }
 
-    /// The path without its part in braces.
-    private var stem: Substring { path.prefix { $0 != "{" } }
-
-    func matches(_ requested: String) -> Bool {
-        stem == path ? requested == path : requested.utf8.starts(with: stem.utf8)
-    }
+    package var method: HTTPMethod { http.method }
+    var path: String { http.path }
 
     /// Returns the target of a request, without a query.
     /// - Parameter argument: the value of the part in braces.
-    package func target(_ argument: String = "") -> String { stem + RequestTarget.encode(argument) }
+    package func target(_ argument: String = "") -> String { http.stem + RequestTarget.encode(argument) }
 }

@@ -1,6 +1,7 @@
 import AgentOperations
 import AgentProtocol
 import BINFormats
+import BINHTTPClient
 import BINNode
 import BINProvisioning
 import BINServices
@@ -13,6 +14,7 @@ import OpenSIPSBIN
 /// The HTTP port of an agent. It checks each request once, and passes it to the handler of its ``AgentRoute``.
 struct AgentSite: Sendable {
     let agent: Agent
+    let control: ControlDuty
     private let console: ConsoleSite
     private let doctor: DoctorSite
 
@@ -20,6 +22,7 @@ struct AgentSite: Sendable {
 
     init(_ context: DutyContext) {
         agent = context.agent
+        control = ControlDuty(context)
         console = ConsoleSite(AgentConsole(agent))
         doctor = DoctorSite(metrics: context.metrics)
     }
@@ -28,25 +31,17 @@ struct AgentSite: Sendable {
     private var service: AgentService { agent.operations.settings.current }
 
     @Sendable func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        let routes = AgentRoute.all.filter { $0.matches(request.path) }
-        let route = routes.first { $0.method == request.method }
-        // Programs that supervise the process have no token, and some ask with another method.
-        if let health = routes.first, health.topic == .health { return await health.handler(self, request) }
-        if let refusal = service.access.refusal(of: request, onlyReads: Self.isQuestion(request)) { return refusal }
-        if let route { return await route.handler(self, request) }
-        guard !routes.isEmpty else { return await console.respond(request) }
-        let methods = routes.map(\.method.rawValue)
-        var response = HTTPResponse.text(.methodNotAllowed, "this path takes \(methods.listed)")
-        response.headers = [("allow", methods.joined(separator: ", "))]
-        return response
+        let routes = AgentRoute.all.filter { $0.http.matches(request.path) }
+        guard let first = routes.first else { return await console.respond(request) }
+        if let refusal = await routes.map(\.http).refusal(of: request) { return refusal }
+        return await (routes.first { $0.method == request.method } ?? first).handler(self, request)
     }
 
     /// Returns whether a command only asks for records or for a report, although it sends a POST request.
-    private static func isQuestion(_ request: HTTPRequest) -> Bool {
-        guard request.path == AgentMessage.path else { return false }
-        switch (try? AgentMessage(decoding: request.body))?.content {
-        case .askReport?, .search?, .compare?: return true
-        default: return false
+    private static func isQuestion(_ message: AgentMessage) -> Bool {
+        switch message.content {
+        case .askReport, .search, .compare: true
+        default: false
         }
     }
 
@@ -67,8 +62,9 @@ struct AgentSite: Sendable {
 
     /// Answers the request of a command to this agent or to another one (AG-15).
     func passToAgent(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.method == .POST, var message = try? AgentMessage(decoding: request.body),
-            !message.content.isAnswer
+        let asked = try? AgentMessage(decoding: request.body)
+        if asked.map(Self.isQuestion) != true, let refusal = await request.refusal(needing: .write) { return refusal }
+        guard var message = asked, !message.content.isAnswer
         else { return .text(.badRequest, "this path takes the request of an agent, with POST") }
         if case .askSite = message.content { return .text(.badRequest, "programs have paths of their own") }
         switch (agent.state.act { $0 }, message.content) {
@@ -114,11 +110,7 @@ struct AgentSite: Sendable {
         }
     }
 
-    /// - Parameter needsToken: whether to refuse the request if the agent has no token that could protect it.
-    func withJoining(needsToken: Bool = false, _ answer: (JoiningSite) async -> HTTPResponse) async -> HTTPResponse {
-        guard !needsToken || service.token != nil else {
-            return .text(.forbidden, "this order needs an agent with a token; 'opensips-bin agent setup' adds one")
-        }
+    func withJoining(_ answer: (JoiningSite) async -> HTTPResponse) async -> HTTPResponse {
         guard case .running(let own, let others) = agent.state.act({ $0 }) else {
             return .text(.serviceUnavailable, agent.absence)
         }

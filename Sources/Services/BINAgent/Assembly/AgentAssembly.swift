@@ -62,22 +62,26 @@ package struct AgentAssembly: Sendable {
     // MARK: With or without a server
 
     private func part(in runner: ServiceRunner, holding lock: ProcessLock?) async throws -> ServicePart {
-        let control = ControlDuty(context)
+        let site = AgentSite(context)
         var services = agent.operations.services(of: agent, context.output)
-        if let folder = service.runtimeFolder { services.append(try await control.duty(in: folder).tried()) }
+        if let folder = service.runtimeFolder {
+            services.append(try await site.control.duty(in: folder, site.respond).tried())
+        }
         services.append(ServerDuty(context).duty(logger: runner.logger) { await self.services(beside: $0) })
         // The gossip stops first. It hands the tags over while the loopback node still works.
         if service.keys != nil { services.append(GossipDuty(context).duty(running: services(at:over:))) }
         let movesTags = !settings.failover.isEmpty
-        return ServicePart(
-            services: services, site: AgentSite(context).respond, connections: 512,
-            reloads: [{ _ = await control.reload(nil) }],
+        var part = ServicePart(
+            services: services, site: site.respond, connections: 512,
+            reloads: [{ _ = await site.control.reload(with: nil) }],
             check: {
                 // With tags, the watchdog is short, and only the leases count.
                 if movesTags { await agent.failoverSite?.check() } else { _ = AgentConsole(agent).picture(at: nil) }
             }, watchdog: movesTags ? max(.seconds(1), (service.plan ?? settings.failover.common).lease) : nil,
             failing: context.failing,
             end: { withExtendedLifetime(lock) { agent.operations.files.release() } })
+        part.access = { [agent] in agent.access }
+        return part
     }
 
     // MARK: Once the server has answered

@@ -24,12 +24,16 @@ package struct AgentService: Sendable {
     package var node: Int32?
     /// The keys of the gossip; nil if the agent stays alone.
     package var keys: GossipKeys?
+    /// The token that the operator has chosen; nil if the agent uses ``madeToken``.
     package var token: String?
+    package var readToken: String?
+    /// The token that the agent has made for itself, and the file that has it.
+    package var madeToken: (value: String, path: String)?
     /// The path of the configuration file.
     package var configurationFile: String?
     /// The contents of the files that systemd passes on, by name.
     package var credentials: [String: [UInt8]] = [:]
-    /// The folder for the ``ControlSocket``; nil for none.
+    /// The folder for the control socket that gets private files; nil for none.
     package var runtimeFolder: String?
     /// Writes the settings for `agent fence` into that folder.
     package var saveRecord: @Sendable () throws -> Void = {}
@@ -47,7 +51,11 @@ package struct AgentService: Sendable {
 
     package init(_ settings: Provisioning) { self.settings = settings }
 
-    package var access: ConsoleAccess { ConsoleAccess(token: token, opensReads: settings.agent.opensReads) }
+    package var access: HTTPAccess {
+        HTTPAccess(
+            token: token ?? madeToken?.value, readToken: readToken, isClosed: token != nil && !settings.agent.opensReads
+        )
+    }
 
     /// The cluster of the tags, if the settings state it.
     var tagCluster: Int32? { settings.failover.isEmpty ? nil : plan?.cluster ?? settings.failover.cluster }

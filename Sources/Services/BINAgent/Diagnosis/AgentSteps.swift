@@ -288,15 +288,9 @@ struct AgentSteps: Sendable {
     }
 
     static func token(of service: AgentService) -> Step {
-        guard service.token == nil else {
-            let requests = service.access.protectsReads ? "all requests" : "requests that change something"
-            return Step(name: "token", isActive: true, state: "\(requests) need it")
-        }
-        return Step(
-            name: "token", isActive: false,
-            state: "recommended: without it, each local user can give orders to the agent",
-            next: ["Add a token for the requests that change something:", setUp],
-            cost: "such commands then need sudo, and programs that write need the token")
+        let requests = service.access.isClosed ? "all requests" : "requests that change something"
+        let place = service.token == nil ? service.madeToken.map { "; the agent has made one, in \($0.path)" } : nil
+        return Step(name: "token", isActive: true, state: "\(requests) need it\(place ?? "")")
     }
 
     func mirror(problem: String?) -> Step {

@@ -12,8 +12,6 @@ final class AgentReload: Sendable {
     private let service: SharedValue<AgentService>
     private let reread: @Sendable ([String: [UInt8]]) async throws -> AgentService
     let heal: Published<HealSettings>
-    /// Whether the HTTP port answers to any host name. That is safe only while reading needs the token.
-    private let admitsAnyName: Bool
 
     /// The key with which an agent tells the others of its keys.
     static let ringKey = Array("agent/keys".utf8)
@@ -22,7 +20,6 @@ final class AgentReload: Sendable {
         self.service = SharedValue(service)
         reread = service.reread
         heal = Published(service.settings.heal)
-        admitsAnyName = service.access.protectsReads
     }
 
     var current: AgentService { service.act { $0 } }
@@ -47,16 +44,13 @@ final class AgentReload: Sendable {
     /// - Parameter credentials: the new contents of the files that only root can read; nil to keep the former ones.
     func reload(_ credentials: [String: [UInt8]]?, _ gossip: GossipNode?) async throws(ServiceFailure) -> String {
         let old = current
-        let new: AgentService
+        var new: AgentService
         do { new = try await reread(credentials ?? old.credentials) } catch {
             throw ServiceFailure(description: "\(error); nothing is changed")
         }
         var (changed, restart) = old.settings.agentSettings(plan: old.plan).changes(
             to: new.settings.agentSettings(plan: new.plan))
         if (old.keys == nil) != (new.keys == nil) { restart.append("the keys") }
-        if admitsAnyName, !new.access.protectsReads {
-            restart.append(new.token == nil ? "the token" : "agent.token-for")
-        }
         let file = new.configurationFile.map { "\($0): " } ?? ""
         guard restart.isEmpty else {
             throw ServiceFailure(
@@ -69,6 +63,8 @@ final class AgentReload: Sendable {
             changed.append("the keys")
         }
         if new.token != old.token { changed.append("the token") }
+        if new.readToken != old.readToken { changed.append("the reading token") }
+        new.madeToken = old.madeToken
         service.act { $0 = new }
         heal.update { $0 = new.settings.heal }
         if let gossip { await useKeys(in: gossip) }

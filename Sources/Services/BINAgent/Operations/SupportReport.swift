@@ -18,16 +18,8 @@ import ServerFacts
 struct SupportReport {
     let agent: Agent
 
-    /// Returns a sentence without the words that could be a URI of a user, or a URL with a login.
-    static func masked(_ text: String) -> JSONValue {
-        let words = text.split(separator: " ", omittingEmptySubsequences: false).map { word in
-            ["@", "sip:", "sips:", "tel:", "://", "password"].contains { word.lowercased().contains($0) } ? "…" : word
-        }
-        return .string(words.joined(separator: " "))
-    }
-
     private static func summary(_ text: String, of rule: String?) -> JSONValue {
-        rule.map { DiagnosticRule.named($0)?.summary == .plain } == false ? .null : masked(text)
+        rule.map { DiagnosticRule.named($0)?.summary == .plain } == false ? .null : Finding.masked(text)
     }
 
     private static func object(_ finding: Finding, isSilenced: Bool) -> JSONValue {
@@ -49,7 +41,7 @@ struct SupportReport {
         let values = (report.examination?.settings?.withoutSecrets.values ?? [:]).filter {
             !$0.key.hasPrefix("script.") && $0.key != "core.fault"
         }
-        let parameters = values.sorted { $0.key < $1.key }.map { ($0, JSONValue.array($1.map(masked))) }
+        let parameters = values.sorted { $0.key < $1.key }.map { ($0, JSONValue.array($1.map(Finding.masked))) }
         let links = (report.listing?.peers ?? [:]).sorted { $0.key < $1.key }.map {
             ("\($0)", JSONValue.string("\($1.link)"))
         }
@@ -90,7 +82,7 @@ struct SupportReport {
             ],
             "servers": .array(servers), "failover": agent.status.failover.view?.json["tags"] ?? .null,
             "planned": .array(agent.operations.planner.active.map { .string($0.statement) }),
-            "findings": .array(findings), "notChecked": .array((picture.blindSpots + omissions).map(Self.masked)),
+            "findings": .array(findings), "notChecked": .array((picture.blindSpots + omissions).map(Finding.masked)),
             "history": .array(history.map(Self.object)),
         ]
     }

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINHTTPClient
 import BINReplica
 package import BINWeb
 import NIOCore
@@ -11,19 +12,26 @@ package import NIOHTTP1
 /// `openapi.json` describes the API. `?at=TIME` takes each request to another moment.
 package struct ConsoleSite: Sendable {
     private let model: any ConsoleModel
-    private let access: ConsoleAccess
 
-    package init(_ model: any ConsoleModel, access: ConsoleAccess = ConsoleAccess()) {
-        self.model = model
-        self.access = access
-    }
+    package static let routes =
+        [HTTPRoute.health]
+        + (files.keys.sorted() + ["/v1/nodes", "/v1/findings", "/v1/counts", "/v1/rates"]).map {
+            HTTPRoute(.GET, $0, needs: .status)
+        }
+        + [
+            "/v1/contacts", "/v1/contacts/{aor}", "/v1/dialogs", "/v1/profiles", "/v1/profiles/{name}", "/v1/pipes",
+            "/v1/pipes/{name}", "/v1/story", "/v1/events",
+        ].map { HTTPRoute(.GET, $0, needs: .records) }
+
+    package init(_ model: any ConsoleModel) { self.model = model }
 
     /// Answers a request. Unknown paths get status 404.
     @Sendable package func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        // Programs that supervise the process have no token.
+        guard Self.routes.contains(where: { $0.matches(request.path) }) else {
+            return ConsoleProblem.unknownPath.response
+        }
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
         if request.path == "/healthz" { return .text(.ok, "ok") }
-        if let refusal = access.refusal(of: request) { return refusal }
-        guard request.method == .GET else { return .onlyGET }
         if var file = ConsoleSite.files[request.path] {
             if model.isStore, request.path == "/" { file.body = .bytes(ConsoleSite.storePage) }
             return file
@@ -31,9 +39,7 @@ package struct ConsoleSite: Sendable {
         do {
             return try await answer(request)
         } catch let problem as ConsoleProblem {
-            return HTTPResponse(
-                status: problem.status, type: "application/json",
-                body: .bytes(Array((JSONValue.object([("error", .string(problem.reason))]).text + "\n").utf8)))
+            return problem.response
         } catch {
             return .text(.serviceUnavailable, "the cluster cannot be read: \(error)")
         }
@@ -98,8 +104,8 @@ package struct ConsoleSite: Sendable {
     private func value(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
         let query = try ConsoleQuery(request, from: model.period.lowerBound)
         switch (kind, name) {
-        case ("nodes", nil): return try await nodes(at: query.time)
-        case ("findings", nil): return try await findings(at: query.time)
+        case ("nodes", nil): return try await nodes(at: query.time, showsDetails: request.has(.records))
+        case ("findings", nil): return try await findings(at: query.time, showsDetails: request.has(.records))
         case ("counts", nil): return try await counts(at: query.time)
         case ("contacts", let aor?): return try await contacts(of: aor, at: query.time)
         case ("contacts", nil): return try await contacts(query)
@@ -114,31 +120,34 @@ package struct ConsoleSite: Sendable {
 
     // MARK: Cluster
 
-    private func nodes(at time: CaptureTime?) async throws -> JSONValue {
+    private func nodes(at time: CaptureTime?, showsDetails: Bool) async throws -> JSONValue {
         let picture = try await model.picture(at: time)
         let hosts = try await model.hostNames()
         let period = model.period
+        let incidents = showsDetails ? model.incidents : model.incidents.map(\.withoutDetails)
         return [
             "time": .seconds(picture.time), "live": .bool(model.isLive),
             "stale": try await model.staleness.map { .string($0) } ?? .null,
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
             "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
             "links": .array(picture.links.map(\.json)),
-            "tags": .array(picture.tags.map(\.json)), "incidents": .array(model.incidents.map(\.json)),
+            "tags": .array(picture.tags.map(\.json)), "incidents": .array(incidents.map(\.json)),
             "addresses": .array(picture.addresses.map(\.json)),
             "view": model.view ?? .null,
         ]
     }
 
-    private func findings(at time: CaptureTime?) async throws -> JSONValue {
+    private func findings(at time: CaptureTime?, showsDetails: Bool) async throws -> JSONValue {
         let picture = try await model.picture(at: time)
-        return [
+        let answer: JSONValue = [
             "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
             "scope": picture.scope.map { .string($0) } ?? .null,
             "notChecked": .array(picture.blindSpots.map { .string($0) }), "ledger": picture.verdict.json,
             "silenced": .array(picture.silenced.map(\.json)), "takeovers": .array(picture.takeovers.map(\.json)),
             "shown": picture.verdict.entries.isEmpty ? .null : .string(picture.verdict.summary),
         ]
+        return showsDetails
+            ? answer : Finding.withholding(picture.findings + picture.silenced.map(\.finding), in: answer)
     }
 
     private func rates() -> JSONValue {
@@ -263,6 +272,12 @@ package struct ConsoleProblem: Error {
     }
 
     static var unknownPath: ConsoleProblem { ConsoleProblem(.notFound, "unknown path; see /openapi.json") }
+
+    var response: HTTPResponse {
+        var response = HTTPResponse.json(JSONValue.object([("error", .string(reason))]).text)
+        response.status = status
+        return response
+    }
 }
 
 /// The parameters that several requests share.

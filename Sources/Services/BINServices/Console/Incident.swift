@@ -1,6 +1,7 @@
 package import BINAnalysis
 package import BINCapture
 package import BINFormats
+import BINWeb
 
 /// A period in which a live cluster had warnings or critical findings.
 package struct Incident: Sendable {
@@ -12,6 +13,9 @@ package struct Incident: Sendable {
     package init(start: CaptureTime, end: CaptureTime, severity: Finding.Severity, summary: String) {
         (self.start, self.end, self.severity, self.summary) = (start, end, severity, summary)
     }
+
+    /// The incident for a reader who may not learn of phones and calls.
+    var withoutDetails: Incident { Incident(start: start, end: end, severity: severity, summary: Finding.withheld) }
 
     package var json: JSONValue {
         [

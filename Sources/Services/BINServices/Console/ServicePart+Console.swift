@@ -3,7 +3,6 @@ package import BINMessages
 import BINQuestions
 package import BINSources
 package import BINStore
-package import BINWeb
 
 /// The settings of a console that shows a source.
 package struct ConsoleOptions: Sendable {
@@ -23,12 +22,12 @@ extension ServicePart {
     /// Shows a cluster in the browser. A capture is read at once. A live source is a part of its own.
     /// - Parameter complain: receives sentences about what cannot be observed.
     package static func console(
-        of source: any ClusterSource, _ options: ConsoleOptions, access: ConsoleAccess,
+        of source: any ClusterSource, _ options: ConsoleOptions,
         complain: @escaping @Sendable (String) -> Void
     ) async throws -> ServicePart {
         guard source.isLive else {
             let reader = try await source.traffic(into: CapturedCluster.Reader(release: options.release))
-            return console(CaptureConsole(try CapturedCluster(reader, of: options.files)), access)
+            return console(CaptureConsole(try CapturedCluster(reader, of: options.files)))
         }
         for other in source.clusters.dropFirst() { complain("not checked: cluster \(other); --cluster chooses it") }
         // Each part of the file has about 1 MB.
@@ -37,16 +36,16 @@ extension ServicePart {
         let copies = SyncedCopies(of: source, release: options.release, in: past)
         let live = LiveConsole(of: copies.doctor, copies, past)
         let report: @Sendable (DiagnosisReport) -> Void = { if case .remark(let sentence) = $0 { complain(sentence) } }
-        return console(live, access, [Job { try await copies.run(report) }] + live.jobs(report: report))
+        return console(live, [Job { try await copies.run(report) }] + live.jobs(report: report))
     }
 
     /// Shows the records in the store of a mirror.
-    package static func console(of store: StoreLocation, access: ConsoleAccess) -> ServicePart {
-        console(StoreConsole(store), access)
+    package static func console(of store: StoreLocation) -> ServicePart {
+        console(StoreConsole(store))
     }
 
-    private static func console(_ model: any ConsoleModel, _ access: ConsoleAccess, _ jobs: [Job] = []) -> ServicePart {
+    private static func console(_ model: any ConsoleModel, _ jobs: [Job] = []) -> ServicePart {
         // All clients behind a proxy have the same address.
-        ServicePart(services: jobs, site: ConsoleSite(model, access: access).respond, connections: 2048)
+        ServicePart(services: jobs, site: ConsoleSite(model).respond, connections: 2048)
     }
 }

@@ -43,11 +43,9 @@ package struct FailoverService: Sendable {
     }
 
     /// Returns the part for the plans in some files.
-    /// - Parameters:
-    ///   - access: the credentials that requests need to move tags and to drain servers.
-    ///   - reload: returns the action for SIGHUP that concerns a gossip member.
+    /// - Parameter reload: returns the action for SIGHUP that concerns a gossip member.
     package func part(
-        plans files: [ProvisioningFile], access: ConsoleAccess, _ output: any EventOutput,
+        plans files: [ProvisioningFile], _ output: any EventOutput,
         _ metrics: PrometheusRegistry,
         reload: (GossipNode) -> ServicePart.Action? = { _ in nil }
     ) async throws -> ServicePart {
@@ -68,8 +66,7 @@ package struct FailoverService: Sendable {
             let failover = try server.map { try assemble(plan, at: path, $0, member, output, into: &part.services) }
             clusters.append(.init(plan.cluster, member, failover))
         }
-        var site = FailoverSite(clusters, metrics: metrics)
-        site.access = access
+        let site = FailoverSite(clusters, metrics: metrics)
         (part.site, part.check) = (site.respond, site.check)
         return part
     }

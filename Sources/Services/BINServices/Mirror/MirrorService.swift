@@ -2,6 +2,7 @@ import BINMember
 package import BINMessages
 import BINMirror
 package import BINProvisioning
+package import BINQuestions
 import BINReplica
 package import BINSources
 package import BINStore
@@ -31,6 +32,8 @@ package struct MirrorService: Sendable {
     private let start: Start
     /// Whether another part keeps the follower up to date.
     private var sharesFollower = false
+    /// The source of the changes, if they come as values.
+    private var agent: AgentSource?
     private var mirror: ClusterMirror?
 
     /// - Parameters:
@@ -43,6 +46,12 @@ package struct MirrorService: Sendable {
             Follower(release: release, matchesCallID: matchesCallID, seed: .random(in: 0 ... .max)),
             offers: start == .restore ? [.contact: offer, .dialog: offer] : [:])
         self.start = start
+    }
+
+    /// Creates a mirror of the copy of an agent.
+    package init(_ start: Start, behind agent: AgentSource) {
+        follower = LiveFollower(Follower(relayedWithSeed: .random(in: 0 ... .max)))
+        (self.start, self.agent) = (start, agent)
     }
 
     /// Creates the mirror of a follower that another part keeps up to date.
@@ -62,8 +71,8 @@ package struct MirrorService: Sendable {
         _ metrics: PrometheusRegistry
     ) async throws -> ServicePart {
         let cluster = source.clusters.first ?? 1
-        let writer = "\(cluster)-\(source.member?.node ?? source.servers.first ?? 0)"
-        if !sharesFollower { follower.attach(to: source) }
+        let writer = "\(cluster)-\(source.member?.node ?? agent?.node ?? source.servers.first ?? 0)"
+        if !sharesFollower, agent == nil { follower.attach(to: source) }
         follower.act { $0.follow(ClusterRecord.Kind.allCases) }
         if let store = try await location?.open(as: writer, names: names, mustExist: start == .restore) {
             // The store of another cluster is refused before a member joins.
@@ -77,7 +86,11 @@ package struct MirrorService: Sendable {
         let service = self
         let changes = [follower.latestGap.subscribers, mirror?.subscribers].compactMap(\.self)
         var services: [any Service] = [Job.once { try await service.mirror?.run() }]
-        if !sharesFollower { services.append(Job { await service.follower.recover(from: source) }) }
+        if let agent {
+            services.append(Job { try await AgentFeed(source: agent, follower: service.follower).run() })
+        } else if !sharesFollower {
+            services.append(Job { await service.follower.recover(from: source) })
+        }
         services.append(CurrencyReports(printer: output, changes: changes, problem: problem))
         services.append(Job { try await service.report(to: output) })
         return ServicePart(

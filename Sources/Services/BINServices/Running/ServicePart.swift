@@ -12,6 +12,8 @@ package struct ServicePart: Sendable {
     package var services: [any Service]
     /// Answers HTTP requests. Returns status 404 or 405 for the paths of other parts.
     package var site: Site?
+    /// Returns the present rule of access to the port, if the part's settings have one.
+    package var access: (@Sendable () -> HTTPAccess)?
     /// The number of HTTP connections that the part needs, also from one address; nil for the usual limits.
     var connections: Int?
     /// The actions for SIGHUP.

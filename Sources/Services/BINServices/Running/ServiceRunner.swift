@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINMember
 import BINTransport
 package import BINWeb
@@ -38,7 +39,7 @@ package struct ServiceRunner: Sendable {
     package func run(_ parts: [ServicePart], serving subject: String) async throws {
         defer { for part in parts { part.end() } }
         var services: [any Service] = []
-        if let http { services.append(try await port(http, for: parts, subject)) }
+        if let http { services += try await listeners(http, for: parts, subject) }
         services.append(
             ServiceManager(watchdog: parts.compactMap(\.watchdog).min()) { for part in parts { await part.check() } })
         // Without a terminal to lose, SIGHUP always means 'systemctl reload'.
@@ -79,43 +80,55 @@ package struct ServiceRunner: Sendable {
         let isOfAddress: Bool
     }
 
-    private func port(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
-        -> any Service
+    /// Returns the HTTP port, and the control socket that belongs to it.
+    private func listeners(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
+        -> [any Service]
     {
-        guard let failing = parts.compactMap(\.failing).first else {
-            return try await listen(http, for: parts, subject)
+        let (http, sites) = (completed(http, for: parts), parts.compactMap(\.site))
+        let respond: ServicePart.Site = { await Self.respond(to: $0, with: sites) }
+        @Sendable func openPort() async throws -> HTTPListener {
+            let listener = try await Self.listen(http, respond)
+            let address = HostAndPort(http.address.host, listener.localAddress.port ?? http.address.port)
+            complain("\(subject) at \(http.scheme)://\(address)/")
+            return listener
         }
-        let duty = Duty(.http, in: failing) {
-            try await listen(http, for: parts, subject)
-        } use: {
+        @Sendable func openControl(of port: Int) async throws -> HTTPListener {
+            try await Self.listen(http.at(ControlSocket(of: HostAndPort(http.address.host, port))), respond)
+        }
+        guard let failing = parts.compactMap(\.failing).first, http.address.port != 0 else {
+            let port = try await openPort()
+            return [port, try await openControl(of: port.localAddress.port ?? http.address.port)]
+        }
+        // Each works without the other, so commands also reach a process whose port is in use.
+        let control = Duty(.http, instance: 1, in: failing, open: { try await openControl(of: http.address.port) }) {
             try await $0.run()
         }
-        return try await duty.tried { ($0 as? ListenFailure)?.isOfAddress != true }
+        let port = Duty(.http, in: failing, open: openPort) { try await $0.run() }
+        return [try await control.tried(), try await port.tried { ($0 as? ListenFailure)?.isOfAddress != true }]
     }
 
-    private func listen(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
-        -> HTTPListener
-    {
+    private func completed(_ http: HTTPListener.Configuration, for parts: [ServicePart]) -> HTTPListener.Configuration {
         var http = http
         http.logger = logger
+        http.access = parts.compactMap(\.access).first ?? http.access
         if let count = parts.compactMap(\.connections).max() {
             // Many systems allow only 1,024 open files, unless a program asks for more.
-            let files = OpenFiles.allow(2 * count)
+            let files = OpenFiles.allow(3 * count)
             // The listener closes idle connections only at its own limit, so that limit must be below the limit of files.
             http.connections = min(count, max(files - 256, files / 8, 1))
             http.connectionsPerAddress = http.connections
         }
-        let (sites, address) = (parts.compactMap(\.site), http.address)
-        do {
-            let listener = try await HTTPListener.bind(http) { await Self.respond(to: $0, with: sites) }
-            complain(
-                "\(subject) at \(http.scheme)://\(HostAndPort(address.host, listener.localAddress.port ?? address.port))/"
-            )
-            return listener
-        } catch {
-            let isResolved = await BINEndpoint(host: address.host, port: address.port).resolve() != nil
+        return http
+    }
+
+    private static func listen(_ http: HTTPListener.Configuration, _ respond: @escaping ServicePart.Site) async throws
+        -> HTTPListener
+    {
+        do { return try await HTTPListener.bind(http, respond: respond) } catch {
+            let isResolved = await BINEndpoint(host: http.address.host, port: http.address.port).resolve() != nil
+            let place = http.control.map { "the control socket \($0)" } ?? "\(http.scheme)://\(http.address)"
             throw ListenFailure(
-                description: "cannot listen at \(http.scheme)://\(address): \(SocketFailure(error))",
+                description: "cannot listen at \(place): \(SocketFailure(error))",
                 isOfAddress: error is IOError || !isResolved)
         }
     }

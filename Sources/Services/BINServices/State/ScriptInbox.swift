@@ -1,3 +1,8 @@
+import BINCapture
+import BINManagement
+import BINTransport
+import BINWire
+import LibC
 import ManagementProtocol
 import Metrics
 import NIOCore
@@ -6,24 +11,29 @@ import Scheduling
 
 /// The port on loopback at which the events of a routing script arrive. A sender of UDP never waits for its reader.
 struct ScriptInbox: Sendable {
+    private typealias Datagram = (bytes: [UInt8], sender: IPEndpoint)
+
     private let channel: any Channel
-    private let datagrams: AsyncStream<[UInt8]>
+    private let datagrams: AsyncStream<Datagram>
 
     private final class Receiver: ChannelInboundHandler, Sendable {
         typealias InboundIn = AddressedEnvelope<ByteBuffer>
-        let datagrams: AsyncStream<[UInt8]>.Continuation
+        let datagrams: AsyncStream<Datagram>.Continuation
 
-        init(_ datagrams: AsyncStream<[UInt8]>.Continuation) { self.datagrams = datagrams }
+        init(_ datagrams: AsyncStream<Datagram>.Continuation) { self.datagrams = datagrams }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            let bytes = unwrapInboundIn(data).data.readableBytesView
+            let envelope = unwrapInboundIn(data)
+            let bytes = envelope.data.readableBytesView
             guard bytes.count <= ScriptWrite.longestDatagram else { return ScriptInbox.count(.tooLong) }
-            if case .dropped = datagrams.yield(Array(bytes)) { ScriptInbox.count(.overrun) }
+            if case .dropped = datagrams.yield((Array(bytes), IPEndpoint(envelope.remoteAddress))) {
+                ScriptInbox.count(.overrun)
+            }
         }
     }
 
     init() async throws {
-        let (stream, continuation) = AsyncStream.makeStream(of: [UInt8].self, bufferingPolicy: .bufferingOldest(4096))
+        let (stream, continuation) = AsyncStream.makeStream(of: Datagram.self, bufferingPolicy: .bufferingOldest(4096))
         datagrams = stream
         channel = try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelOption(.socketOption(.so_rcvbuf), value: 4 << 20)
@@ -35,14 +45,21 @@ struct ScriptInbox: Sendable {
     var port: Int { channel.localAddress?.port ?? 0 }
 
     /// Passes on the changes until the task is cancelled, and counts those that are refused.
-    /// - Parameter report: receives a sentence about each kind of refusal, at most once a minute.
-    func run(_ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void, report: (String) -> Void) async {
+    /// - Parameters:
+    ///   - server: only the users who may use this interface may write. Those include the user of the server.
+    ///   - report: receives a sentence about each kind of refusal, at most once a minute.
+    func run(
+        beside server: ManagementAddress, _ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void,
+        report: (String) -> Void
+    ) async {
         var reported: [ScriptWrite.Refusal: TimePoint] = [:]
         defer { channel.close(promise: nil) }
         let accepted = Counter(label: "bin_state_writes")
         for refusal in ScriptWrite.Refusal.allCases { Self.count(refusal, by: 0) }
-        for await bytes in datagrams {
+        var senders = Senders(server: server)
+        for await (bytes, sender) in datagrams {
             do throws(ScriptWrite.Refusal) {
+                guard await senders.admit(sender) else { throw .foreignUser }
                 try await take(ScriptWrite(datagram: bytes))
                 accepted.increment()
             } catch {
@@ -56,5 +73,24 @@ struct ScriptInbox: Sendable {
 
     private static func count(_ refusal: ScriptWrite.Refusal, by amount: Int = 1) {
         Counter(label: "bin_state_writes_refused", dimensions: [("reason", refusal.rawValue)]).increment(by: amount)
+    }
+}
+
+/// The verdicts on the latest senders. Each process of a server sends from one port.
+private struct Senders {
+    let server: ManagementAddress
+    var verdicts: [IPEndpoint: Bool] = [:]
+    var since = TimePoint.now
+
+    mutating func admit(_ sender: IPEndpoint) async -> Bool {
+        // Another user can get the port of a process that has ended.
+        if .now - since > .seconds(10) { (verdicts, since) = ([:], .now) }
+        if let verdict = verdicts[sender] { return verdict }
+        let verdict = await BlockingWork.run { [server] _ in
+            let users = SocketTable.users(sendingFrom: sender)
+            return !users.isEmpty && users.allSatisfy { LocalUser.isPrivileged($0) || server.admits($0) }
+        }
+        verdicts[sender] = verdict
+        return verdict
     }
 }

@@ -57,7 +57,9 @@ package final class ScriptState: Service {
             await withDiscardingTaskGroup { tasks in
                 tasks.addTask { await self.watchServer(port: inbox.port) }
                 tasks.addTask { await self.feedCache() }
-                tasks.addTask { await inbox.run(self.take) { self.output.complain("warning: \($0)") } }
+                tasks.addTask {
+                    await inbox.run(beside: self.client.address, self.take) { self.output.complain("warning: \($0)") }
+                }
                 for stream in streams {
                     tasks.addTask {
                         for await change in stream { await self.follow(change.key, isDeleted: change.value == nil) }

@@ -1,6 +1,7 @@
 public import BINAnalysis
 package import BINCapture
 import BINFormats
+import BINHTTPClient
 import Metrics
 import NIOHTTP1
 import Synchronization
@@ -50,9 +51,11 @@ public final class DoctorSite: Sendable {
         }
     }
 
+    package static let routes = [HTTPRoute(.GET, "/findings", needs: .status), .metrics, .health]
+
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.method == .GET else { return .onlyGET }
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
         let (findings, verdict, time, nodes) = state.withLock { ($0.findings, $0.verdict, $0.time, $0.nodes) }
         switch request.path {
         case "/findings":
@@ -60,12 +63,11 @@ public final class DoctorSite: Sendable {
                 "time": time.map { .seconds($0) } ?? .null, "nodes": .of(nodes),
                 "findings": .array(findings.map(\.json)), "ledger": verdict.json,
             ]
-            return .json(answer.text)
+            return .json((await request.has(.records) ? answer : Finding.withholding(findings, in: answer)).text)
         case "/metrics": return .metrics(metrics)
-        case "/healthz":
+        default:
             if time == nil { return .text(.serviceUnavailable, "the first look is not complete") }
             return nodes > 0 ? .text(.ok, "ok") : .text(.serviceUnavailable, "no node is reachable")
-        default: return .text(.notFound, "unknown path; this server has /findings, /metrics and /healthz")
         }
     }
 }

@@ -1,6 +1,7 @@
 import BINFailover
 package import BINFormats
 import BINGossip
+import BINHTTPClient
 import BINMessages
 public import BINNode
 import BINWire
@@ -35,8 +36,6 @@ public struct FailoverSite: Sendable {
 
     private let clusters: [Cluster]
     private let metrics: PrometheusRegistry
-    /// The credentials that requests need to move tags and to drain servers.
-    package var access = ConsoleAccess()
     /// Returns the reasons and ends of drains and of a pause, as sentences. Only agents know them.
     package var plannedWork: @Sendable () -> [String] = { [] }
 
@@ -45,15 +44,23 @@ public struct FailoverSite: Sendable {
         self.metrics = metrics
     }
 
+    package static let routes =
+        [
+            HTTPRoute(.GET, FailoverRoute.status, needs: .status),
+            HTTPRoute(.PUT, FailoverRoute.tags + "{tag}", needs: .write),
+            HTTPRoute(.PUT, FailoverRoute.drained + "{node}", needs: .write),
+            HTTPRoute(.DELETE, FailoverRoute.drained + "{node}", needs: .write),
+        ] + GossipSite.memberRoutes + [.metrics, .health]
+
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        if request.method != .GET, let refusal = access.refusal(of: request) { return refusal }
+        if let refusal = await Self.routes.refusal(of: request) { return refusal }
         switch (request.method, request.path) {
         case (.GET, FailoverRoute.status): return .json(await review().summary.text)
         case (.GET, "/metrics"):
             await measure()
             return .metrics(metrics)
-        case (.GET, "/healthz"):
+        case (_, "/healthz"):
             let problem = await statuses().lazy.flatMap { $0.ownProblems + $0.problems }.first
             return problem.map { .text(.serviceUnavailable, $0) } ?? .text(.ok, "ok")
         case (.PUT, _) where request.path.hasPrefix(FailoverRoute.tags):
@@ -78,12 +85,9 @@ public struct FailoverSite: Sendable {
             let found = await clusters(cluster) { $0.preferred.contains(id) }
             guard !found.isEmpty else { return .text(.notFound, "there is no server \(name)") }
             return await order(.drain(id, request.method == .PUT), in: found.map(\.cluster))
-        case (_, let path) where GossipSite.serves(path) && clusters.count == 1:
-            if let refusal = access.refusal(of: request) { return refusal }
-            return await GossipSite(beside: clusters[0].gossip).respond(request)
         default:
-            return .text(
-                .notFound, "unknown path; this server has /failover, /tags, /drained, /state, /metrics and /healthz")
+            guard clusters.count == 1 else { return .text(.notFound, "a witness of several clusters shows no gossip") }
+            return await GossipSite(beside: clusters[0].gossip).respond(request)
         }
     }
 

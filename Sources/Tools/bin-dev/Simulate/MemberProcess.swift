@@ -33,7 +33,7 @@ final class MemberProcess {
 
     init(id: Int, arguments: [String], host: String, port: Int, folder: URL) {
         (self.id, self.arguments, self.folder) = (id, arguments, folder)
-        client = GossipClient(HTTPCall(HostAndPort(host, port)))
+        client = GossipClient(HTTPCall(service: HostAndPort(host, port)))
     }
 
     deinit { process?.terminate() }

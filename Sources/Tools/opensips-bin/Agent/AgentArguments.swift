@@ -19,7 +19,7 @@ struct AgentArguments: ParsableArguments {
     @Option(help: "The address of the agent's page and API, such as 127.0.0.1:5580 or 5580 (default: 127.0.0.1:5580).")
     var http: HostAndPort?
 
-    @Option(help: "A file with the token that each request needs.")
+    @Option(help: "A file with the token of the agent.")
     var tokenFile: String?
 
     /// Returns the default arguments with a configuration file, for commands that lack these options.
@@ -42,9 +42,11 @@ struct AgentArguments: ParsableArguments {
         let path = path
         let file = path.map { record.file(at: $0) }
         var settings = try validating { try file?.read(cluster: nil, node: nil, release: nil) } ?? Provisioning()
+        try validating { try file?.requirePrivate(settings) }
         settings.agent.http = http ?? settings.agent.http
         settings.agent.keyFile = settings.agent.keyFile.map { ClusterFile.resolve($0, from: path) }
         settings.agent.tokenFile = tokenFile ?? settings.agent.tokenFile.map { ClusterFile.resolve($0, from: path) }
+        settings.agent.readTokenFile = settings.agent.readTokenFile.map { ClusterFile.resolve($0, from: path) }
         settings.failover.planFile = settings.failover.planFile.map { ClusterFile.resolve($0, from: path) }
         return settings
     }
@@ -67,8 +69,9 @@ struct AgentArguments: ParsableArguments {
         let isOwn = http == nil || address.leads(to: configured)
         let packaged = "\(Installation.folder)/\(Installation.token)"
         var path = settings.tokenFile ?? (isOwn && access(packaged, R_OK) == 0 ? packaged : nil)
-        if tokenFile == nil, settings.opensReads, path.map({ access($0, R_OK) }) != 0 { path = nil }
-        var call = HTTPCall(address)
+        // Without the token, the agent decides by the user.
+        if tokenFile == nil, path.map({ access($0, R_OK) }) != 0 { path = nil }
+        var call = HTTPCall(service: address)
         call.authorization = try path.map { "Bearer " + (try token(in: $0)) }
         return AgentCall(call: call)
     }

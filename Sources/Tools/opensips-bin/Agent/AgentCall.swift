@@ -66,8 +66,7 @@ struct AgentCall: Sendable {
         let answer = try await send(.GET, "/v1/\(name)")
         guard answer.status != .unauthorized else {
             throw CommandFailure(
-                "the agent at http://\(call.server) needs its token: "
-                    + "run this with sudo, or name its file as 'token-file' below 'agent' in the configuration file"
+                "the agent at http://\(call.server) needs a token: run this with sudo on its machine, or name a --token-file"
             )
         }
         guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),

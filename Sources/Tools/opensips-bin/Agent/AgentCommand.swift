@@ -4,6 +4,7 @@ import BINFormats
 import BINProvisioning
 import BINServices
 import BINWeb
+import BINWire
 
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -31,6 +32,9 @@ struct AgentRunCommand: AsyncParsableCommand {
             /metrics and /healthz. 'opensips-bin status' prints the same. Reading the traffic needs root, or CAP_NET_RAW. \
             The agent writes no records, unless it is told to heal, to move tags, or to let programs publish.
 
+            Each write over HTTP needs the token; an agent without one makes one. Phones and calls need a token, too, or a user \
+            of this machine who may use the server's management interface. With sudo, commands need no token.
+
             With the same key on all hosts, the agents find each other by the servers' lists of nodes, at UDP and TCP port \
             5581. Each then shows all servers, searches their phones and calls, and reports those that differ.
 
@@ -56,6 +60,7 @@ struct AgentRunCommand: AsyncParsableCommand {
           agent:
             http: 10.0.0.1:5580          # needs a token
             token-file: token
+            read-token-file: read-token
             token-for: all               # or, on loopback: writes
             key-file: gossip.keys
             listen: bin:10.0.0.1:5581    # for other agents
@@ -75,10 +80,17 @@ struct AgentRunCommand: AsyncParsableCommand {
         service.saveRecord = { [record] in try record.write() }
         for warning in options.warnings(about: service) { Terminal.complain(warning) }
         let json = options.json
-        let settings = service.settings.agent
-        let runner = options.log.runner(
-            at: settings.http ?? AgentSettings.defaultHTTP, options.certificates, hasToken: service.access.protectsReads
-        )
+        let address = service.settings.agent.http ?? AgentSettings.defaultHTTP
+        if service.token == nil {
+            do {
+                service.madeToken = try Installation.madeToken(
+                    in: service.stateFolder ?? service.runtimeFolder, port: address.port)
+            } catch {
+                Terminal.complain(
+                    "warning: only the control socket takes orders, because the agent has no token: \(error)")
+            }
+        }
+        let runner = options.log.runner(at: address, service.access, options.certificates)
         let part = try await AgentAssembly.part(service, in: runner, EventPrinter(isJSON: json)) {
             $0.print(json: json)
         }

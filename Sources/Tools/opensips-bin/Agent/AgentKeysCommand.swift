@@ -20,7 +20,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
             sudo opensips-bin agent keys --remove 9a8b7c6d
 
             An agent encrypts with its first key, and decrypts with any. Finish each step on all hosts before the next one. Each \
-            step changes the key file of this host, and reloads its agent. An agent without RUNTIME_DIRECTORY needs SIGHUP after each step. \
+            step changes the key file of this host, and reloads its agent. \
             A step that comes too early is refused.
 
             With --json each line of the list is an agent, with node, alive and keys.
@@ -62,18 +62,19 @@ struct AgentKeysCommand: AsyncParsableCommand {
         let next = try change(&lines)
         let bytes = Array(lines.map { $0 + "\n" }.joined().utf8)
         let keys = try KeyFile(path: file.path, contents: bytes).keys()
+        let control = try await AgentControl(agent)
         // Without a reload, nothing would refuse the file, and the next start would use it.
-        if !add, !AgentReloadCommand.isPossible, let reason = await conflict(of: KeyRing(keys.fingerprints)) {
+        if !add, control == nil, let reason = await conflict(of: KeyRing(keys.fingerprints)) {
             throw CommandFailure("the new keys are refused, because \(reason); nothing is changed")
         }
         do { try file.replace(with: bytes) } catch { throw CommandFailure("cannot write \(file.path): \(error)") }
-        if AgentReloadCommand.isPossible {
-            do { _ = try await AgentReloadCommand.reload() } catch {
+        if let control {
+            do { _ = try await control.reload() } catch {
                 try? file.replace(with: former)
                 throw error
             }
         } else {
-            Terminal.complain(AgentReloadCommand.unreachable)
+            Terminal.complain("no agent runs on this machine, so none was reloaded")
         }
         Terminal.write(
             "This host has the keys \(lines.compactMap(Self.fingerprint).listed), and encrypts with the first.\n\(next)"

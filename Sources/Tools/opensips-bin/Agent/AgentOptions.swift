@@ -25,6 +25,9 @@ struct AgentOptions: ParsableArguments {
     )
     var keyFile: String?
 
+    @Option(help: "A file with a token that may only read, for monitoring.")
+    var readTokenFile: String?
+
     @Option(
         help:
             "The folder in which the agent remembers the other agents and its votes. Default: $STATE_DIRECTORY, which systemd sets."
@@ -105,6 +108,9 @@ struct AgentOptions: ParsableArguments {
     /// Returns all settings of a running agent.
     /// - Parameter credentials: the keys and the token that count unless the settings name their files.
     func runningService(_ record: inout RunRecord, credentials: [String: [UInt8]]) throws -> AgentService {
+        if let settings = credentials[Installation.settings], access(Installation.configuration, R_OK) != 0 {
+            record.adopt(settings, as: Installation.configuration)
+        }
         var service = try service(&record)
         if stopUnlinks { service.settings.agent.stopUnlinks = true }
         if MemberConfiguration.environmentAllowsDialogSync { service.settings.allowsDialogSync = true }
@@ -115,16 +121,22 @@ struct AgentOptions: ParsableArguments {
             service.settings.heal.restore = restore
         }
         let settings = service.settings.agent
-        let (keysPath, tokenPath) = (
-            "\(Installation.folder)/\(Installation.keys)", "\(Installation.folder)/\(Installation.token)"
-        )
+        func packaged(_ name: String) -> String { "\(Installation.folder)/\(name)" }
+        func readToken(_ file: String?, or name: String) throws -> String? {
+            if let file { return try ownToken(in: file) }
+            guard let passed = credentials[name] else { return nil }
+            try validating { try WholeFile(packaged(name)).requirePrivate("the token") }
+            return try token(in: passed, of: packaged(name))
+        }
         let keys =
             (keyFile ?? settings.keyFile).map { KeyFile(path: $0) }
-            ?? credentials[Installation.keys].map { KeyFile(path: keysPath, contents: $0) }
+            ?? credentials[Installation.keys].map { KeyFile(path: packaged(Installation.keys), contents: $0) }
         service.keys = try keys?.keys()
-        service.token =
-            try settings.tokenFile.map(token(in:))
-            ?? credentials[Installation.token].map { try token(in: $0, of: tokenPath) }
+        service.token = try readToken(settings.tokenFile, or: Installation.token)
+        service.readToken = try readToken(readTokenFile ?? settings.readTokenFile, or: Installation.readToken)
+        guard service.token == nil || service.token != service.readToken else {
+            throw ValidationError("the reading token equals the token that may write; give it a value of its own")
+        }
         service.credentials = credentials
         service.configurationFile = api.path
         service.gossipLogger = log.quietLogger
@@ -151,7 +163,7 @@ struct AgentOptions: ParsableArguments {
     /// Throws an error if settings that are valid by themselves do not fit together.
     private func check(_ service: AgentService) throws {
         let (all, agent) = (service.settings, service.settings.agent)
-        if let http = agent.http, !http.isLoopback, !service.access.protectsReads, !certificates.restrictsClients {
+        if let http = agent.http, !http.isLoopback, !service.access.isClosed, !certificates.restrictsClients {
             throw service.token == nil
                 ? fault(
                     "other machines can reach \(http): protect it with --token-file or --http-trust", at: "agent.http",

@@ -58,28 +58,16 @@ struct AgentReloadCommand: AsyncParsableCommand {
             of 'heal', 'notify', 'publish' of 'programs', the keys and the token. After any other change or a mistake, it fails, \
             names the cause, and changes nothing. It also refuses keys that would cut this agent off from another one.
 
-            An agent without RUNTIME_DIRECTORY reloads on SIGHUP, and logs the result.
+            An agent that can read its files itself also reloads on SIGHUP, and logs the result.
 
             Exit status: 0 applied, 1 nothing is changed, 2 wrong usage.
             """)
 
-    func run() async throws { Terminal.write(try await Self.reload().printable + "\n") }
+    @OptionGroup var agent: AgentArguments
 
-    static let unreachable = "no agent has a control socket; if one runs without RUNTIME_DIRECTORY, send it SIGHUP"
-
-    /// Whether an agent runs that this command can reach.
-    static var isPossible: Bool { WholeFile(ControlSocket.path(in: Installation.agentRuntimeFolder)).exists }
-
-    /// Returns the sentence of the agent.
-    static func reload() async throws -> String {
-        let credentials = try Installation.credentials(in: Installation.folder)
-        guard isPossible else {
-            throw CommandFailure(
-                geteuid() == 0 || !WholeFile(Installation.agentRuntimeFolder).exists
-                    ? unreachable
-                    : "run this with sudo")
-        }
-        return try await ControlSocket.reload(in: Installation.agentRuntimeFolder, credentials: credentials)
+    func run() async throws {
+        guard let control = try await AgentControl(agent) else { throw CommandFailure("no agent runs on this machine") }
+        Terminal.write(try await control.reload() + "\n")
     }
 }
 

@@ -1,10 +1,7 @@
 import ArgumentParser
-import BINAgent
 import BINFormats
 import BINHTTPClient
-import BINServices
 import BINWire
-import LibC
 
 struct AgentUnlinkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -21,23 +18,17 @@ struct AgentUnlinkCommand: AsyncParsableCommand {
             Exit status: 0 the server may stop, 1 the link may remain, 2 wrong usage.
             """)
 
-    func run() async throws {
-        guard AgentReloadCommand.isPossible else {
-            guard geteuid() == 0 else { throw CommandFailure("run this with sudo") }
-            return try await confirmThatNoAgentRuns()
-        }
-        Terminal.write(try await ControlSocket.unlink(in: Installation.agentRuntimeFolder).printable + "\n")
-    }
+    @OptionGroup var agent: AgentArguments
 
-    private func confirmThatNoAgentRuns() async throws {
-        let client = try AgentArguments.usual(file: nil).client(isQuiet: true)
+    func run() async throws {
+        if let control = try await AgentControl(agent) { return Terminal.write(try await control.unlink() + "\n") }
+        let client = try agent.client(isQuiet: true)
         do { _ = try await client.list("nodes") } catch is NoAgent {
             return Terminal.write("No agent answers at http://\(client.call.server).\n")
         } catch {
             // An agent that refuses the token, or that answers too late, still has its link.
         }
         throw CommandFailure(
-            "the link stays, because the agent has no control socket; create \(Installation.agentRuntimeFolder), "
-                + "and restart the agent with that folder in RUNTIME_DIRECTORY")
+            "the link stays, because the agent at http://\(client.call.server) has no control socket on this machine")
     }
 }

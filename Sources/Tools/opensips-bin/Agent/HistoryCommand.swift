@@ -22,7 +22,7 @@ struct HistoryCommand: AsyncParsableCommand {
             With --json each line is an entry, with kind (finding, silenced, takeover, repairs or planned), subject, from, to, \
             open, summary, rule, severity, node, counts, seenBy and key. A restart or a downtime has that word as its rule.
 
-            Exit status: 0 printed, 1 the agent does not answer, 2 wrong usage.
+            Exit status: 0 printed, 1 an agent does not answer, so that entries may be missing, 2 wrong usage.
             """)
 
     @Option(help: "The beginning: a time, or a duration before now such as 12h.")
@@ -75,6 +75,7 @@ struct HistoryCommand: AsyncParsableCommand {
         }
         printer.finish()
         if entries.isEmpty { Terminal.complain("nothing has happened in that time") }
-        for omission in answer["notChecked"]?.array ?? [] { Terminal.complain(notChecked: omission.string ?? "") }
+        let omissions = (answer["notChecked"]?.array ?? []).compactMap(\.string)
+        guard omissions.isEmpty else { throw CommandFailure("not checked: " + omissions.joined(separator: "; ")) }
     }
 }

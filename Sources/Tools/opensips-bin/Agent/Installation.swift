@@ -6,15 +6,32 @@ import LibC
 /// The places that the package and its systemd units give to the services.
 enum Installation {
     static let folder = "/etc/opensips-bin"
-    static let configuration = "\(folder)/config.yaml"
+    static let configuration = ProvisioningFile.packaged
     static let stateFolder = "/var/lib/opensips-bin"
-    static let (keys, token) = ("gossip.keys", "token")
+    static let (keys, token, readToken, settings) = ("gossip.keys", "token", "read-token", "config.yaml")
 
     /// The folder that exists while the service runs; nil unless systemd or the operator names one.
     static var ownRuntimeFolder: String? { environmentVariable("RUNTIME_DIRECTORY") }
 
     /// The same for a command that looks for the agent.
     static var agentRuntimeFolder: String { ownRuntimeFolder ?? "/run/opensips-bin" }
+
+    /// Returns the token of an agent that has none from its operator. It is made at the first start.
+    /// - Parameter folder: the agent's own folder; nil to use one among the user's states.
+    static func madeToken(in folder: String?, port: Int) throws -> (value: String, path: String) {
+        let states = environmentVariable("XDG_STATE_HOME") ?? environmentVariable("HOME").map { "\($0)/.local/state" }
+        let file = WholeFile("\(folder ?? "\(states ?? "/var/lib")/opensips-bin")/agent-\(port).token")
+        if let former = try? ownToken(in: file.path) { return (former, file.path) }
+        let value = newSecret(bytes: 16)
+        if folder == nil { file.createFolders() }
+        do {
+            try file.remove()
+            try file.replace(with: Array("\(value)\n".utf8), mode: 0o600)
+        } catch {
+            throw CommandFailure("cannot write \(file.path): \(error)")
+        }
+        return (value, file.path)
+    }
 
     /// Returns whether a process belongs to `opensips.service`, whose stop the unit of the hook precedes.
     static func hasService(_ process: Int32) -> Bool {
@@ -33,10 +50,10 @@ enum Installation {
         return lstat("/run/systemd/units/invocation:opensips-bin.unlink.service", &status) == 0 && hasService(process)
     }
 
-    /// Returns the keys and the token in a folder, by name. A blank file counts as missing, because the unit passes one instead.
+    /// Returns the keys, the tokens and the settings in a folder, by name. A blank file counts as missing, because the unit passes one instead.
     static func credentials(in folder: String) throws -> [String: [UInt8]] {
         var found: [String: [UInt8]] = [:]
-        for name in [keys, token] {
+        for name in [keys, token, readToken, settings] {
             do throws(SystemError) {
                 let bytes = try WholeFile("\(folder)/\(name)").contents(upTo: 1 << 20)
                 if bytes.count > 1 { found[name] = bytes }

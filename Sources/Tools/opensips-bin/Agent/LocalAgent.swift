@@ -1,8 +1,12 @@
 import BINFormats
+import BINHTTPClient
+import BINQuestions
 import BINReplica
 import BINSources
 import BINWeb
 import ManagementProtocol
+import NIOHTTP1
+import OpenSIPSBIN
 
 /// The agent that a command without a source asks first.
 struct LocalAgent {
@@ -33,7 +37,7 @@ struct LocalAgent {
     func source(for purpose: SourceChoice.Purpose) async throws -> AgentSource? {
         switch purpose {
         case .records(let kind) where kind.subject != nil:
-            let source = try await ask(hasOtherSource: true) { state in
+            var source = try await ask(hasOtherSource: true) { state in
                 let source = try await state.source()
                 // The local server itself is a better source than the copies of the others, if it runs.
                 let (copies, isRunning) = (source.namedNodes(for: kind), source.servers.contains(source.node))
@@ -42,16 +46,26 @@ struct LocalAgent {
                 }
                 return source
             }
-            for omission in source?.omissions(of: kind) ?? [] { Terminal.complain(notChecked: omission) }
+            let omissions = source?.omissions(of: kind) ?? []
+            source?.failures = omissions.map { "not checked: \($0)" }
             return source
         case .comparison:
             return try await ask(hasOtherSource: false) { state in
                 var source = try await state.source()
-                source.failures = source.omissions(of: .contact).map { "not checked: \($0)" }
-                guard source.namedNodes(for: .contact).count + source.failures.count > 1 else {
-                    throw CommandFailure("the agent knows no two servers that share contacts")
+                let kinds: [ClusterRecord.Kind] = [.contact, .dialog]
+                let compared = kinds.filter { source.namedNodes(for: $0).count + source.omissions(of: $0).count > 1 }
+                guard !compared.isEmpty else {
+                    throw CommandFailure("the agent knows no two servers that share contacts or calls")
                 }
+                source.failures = compared.flatMap(source.omissions).map { "not checked: \($0)" }
                 return source
+            }
+        case .stream, .mirror:
+            return try await ask(hasOtherSource: true) { state in
+                guard try await state.call.ask(.GET, ProgramRoute.cluster).status != .unauthorized else {
+                    throw CommandFailure("the agent gives this user no records")
+                }
+                return try await state.source()
             }
         case .topology:
             return try await ask(hasOtherSource: true) { state in

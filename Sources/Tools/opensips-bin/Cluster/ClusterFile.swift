@@ -12,9 +12,12 @@ enum ClusterFile {
         return standardPaths.first { access($0, R_OK) == 0 }
     }
 
+    /// The user who has started this process with sudo; nil without sudo.
+    static var sudoUser: uid_t? { geteuid() == 0 ? variable("SUDO_UID").flatMap { uid_t($0) } : nil }
+
     private static var standardPaths: [String] {
         let home = variable("XDG_CONFIG_HOME") ?? variable("HOME").map { "\($0)/.config" }
-        return [home.map { "\($0)/opensips-bin.yaml" }, "/etc/opensips-bin/config.yaml"].compactMap { $0 }
+        return [home.map { "\($0)/opensips-bin.yaml" }, ProvisioningFile.packaged].compactMap { $0 }
     }
 
     /// Returns the path of a file that a configuration file names. Relative paths begin at its folder.

@@ -126,7 +126,7 @@ struct JoinCommand: Joining {
         var configuration = try await membership.configuration(member)
         configuration.compression = compress ? .deflate : nil
         configuration.runCommand = { printer.show(EventReport(command: $0, $1, from: $2)) }
-        let runner = membership.log.runner(at: gossip.http)
+        let runner = membership.log.runner(at: gossip.http, try gossip.tokens.access())
         var parts: [ServicePart] = []
         func makeNode(_ configuration: ClusterNode.Configuration, _ handlers: [any CapabilityHandler]) throws
             -> ClusterNode

@@ -7,6 +7,7 @@ import BINServices
 import BINWeb
 import BINWire
 import ClusterProtocol
+import LibC
 import NIOPosix
 
 struct MembershipArguments: ParsableArguments {
@@ -116,7 +117,10 @@ struct MembershipArguments: ParsableArguments {
         if let path {
             let node = id ?? ClusterFile.environment("ID").flatMap { Int32($0) }
             cluster = try validating {
-                try ProvisioningFile(path: path).read(cluster: self.cluster ?? 1, node: node, release: release)
+                let file = ProvisioningFile(path: path)
+                let settings = try file.read(cluster: self.cluster ?? 1, node: node, release: release)
+                try file.requirePrivate(settings)
+                return settings
             }
         }
         try cluster.applyEnvironment()
@@ -203,6 +207,9 @@ struct MembershipArguments: ParsableArguments {
     func reload(_ node: ClusterNode) async {
         guard let path else {
             return Terminal.complain("received SIGHUP, but there is no configuration file to read again")
+        }
+        guard access(path, R_OK) == 0 || environmentVariable("CREDENTIALS_DIRECTORY") == nil else {
+            return Terminal.complain("only root can read \(path), so its changes need a restart of this service")
         }
         do {
             // Uses another thread, because reading a database can block for seconds.

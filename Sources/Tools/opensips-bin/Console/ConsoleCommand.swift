@@ -26,7 +26,7 @@ struct ConsoleCommand: Joining {
             start, as far as --memory-limit allows; --history keeps more. The store of a mirror has phones, calls and counters, \
             but neither links nor a past.
 
-            Other machines can read the console only with a token: --http 10.0.0.9:8080 --token-file FILE. Programs send it as \
+            Without a token, only you and root can read the records. Other machines need one: --http 10.0.0.9:8080 --token-file FILE. Programs send it as \
             'Authorization: Bearer TOKEN', and browsers ask for it as a password. --http-certificate and --http-key encrypt \
             the connection. With --http-trust, clients need a certificate instead of the token.
 
@@ -62,8 +62,7 @@ struct ConsoleCommand: Joining {
     @Option(help: "The address of the page, such as 127.0.0.1:8080 or 8080 (default: 127.0.0.1:8080).")
     var http: HostAndPort?
 
-    @Option(help: "A file with the token that each request needs.")
-    var tokenFile: String?
+    @OptionGroup var tokens: TokenArguments
 
     @OptionGroup var certificates: PageCertificates
 
@@ -80,7 +79,7 @@ struct ConsoleCommand: Joining {
             throw ValidationError("--memory-limit is a number from 1 to 1048576")
         }
         if let store { _ = try StoreLocation(argument: store) }
-        if let http, tokenFile == nil, !certificates.restrictsClients, !http.isLoopback {
+        if let http, tokens.isEmpty, !certificates.restrictsClients, !http.isLoopback {
             throw ValidationError("other machines can reach \(http): protect it with --token-file or --http-trust")
         }
     }
@@ -94,20 +93,21 @@ struct ConsoleCommand: Joining {
     }
 
     func run() async throws {
-        let access = try ConsoleAccess(token: tokenFile.map(token(in:)))
+        var access = try tokens.access()
+        access.isClosed = !tokens.isEmpty
         let runner = membership.log.runner(
-            at: http ?? HostAndPort("127.0.0.1", 8080), certificates, hasToken: tokenFile != nil)
+            at: http ?? HostAndPort("127.0.0.1", 8080), access, certificates)
         if let store = try store.map(StoreLocation.init(argument:)) {
             // A store that cannot be read is an error at once.
             try await store.read { _ = try $0.page(of: .contacts, StoreQuery(limit: 1, at: 0)) }
-            return try await runner.run([.console(of: store, access: access)], serving: "console")
+            return try await runner.run([.console(of: store)], serving: "console")
         }
         var options = ConsoleOptions()
         (options.release, options.files, options.history) = (try choice.release, files, history)
         options.memory = (memoryLimit ?? 1024) << 20
         let parts = try await choice.using { [options] source in
             [
-                try await .console(of: source, options, access: access) { Terminal.complain($0) },
+                try await .console(of: source, options) { Terminal.complain($0) },
                 ServicePart.source(source),
             ]
         }

@@ -12,6 +12,12 @@ func token(in path: String) throws -> String {
     return try token(in: bytes, of: path)
 }
 
+/// Returns the token that a service is to accept.
+func ownToken(in path: String) throws -> String {
+    try validating { try WholeFile(path).requirePrivate("the token") }
+    return try token(in: path)
+}
+
 /// Returns the token in the content of a file.
 func token(in bytes: [UInt8], of path: String) throws -> String {
     guard let text = String(savedText: bytes) else { throw CommandFailure("the token in \(path) is not UTF-8") }

@@ -84,6 +84,8 @@ struct DoctorCommand: Joining {
         help: "With --watch: serve /findings, /metrics and /healthz at this address, such as 127.0.0.1:8080 or 8080.")
     var http: HostAndPort?
 
+    @OptionGroup var tokens: TokenArguments
+
     @Flag(
         help: """
             Print one JSON object per line: 'rule', 'severity', 'where', 'since', 'summary', 'effect', 'evidence' and \
@@ -137,7 +139,7 @@ struct DoctorCommand: Joining {
             }
             return try show(state.findings, state.verdict, otherwise: state.healthySummary, state.unchecked)
         }
-        let runner = membership.log.runner(at: http)
+        let runner = membership.log.runner(at: http, try tokens.access())
         let file = try? membership.provisioning()
         let guest = file?.node.flatMap { node in file?.url.map { (node, $0) } }
         if watch {

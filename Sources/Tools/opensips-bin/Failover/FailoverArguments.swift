@@ -64,9 +64,10 @@ struct RunningFailoverArguments: ParsableArguments {
             arguments.http = address
             return try arguments.client()
         }
-        if let address { return AgentCall(call: try HTTPCall(address).authorized(by: tokenFile)) }
+        if let address { return AgentCall(call: try HTTPCall(service: address).authorized(by: tokenFile)) }
         let (agent, other) = (
-            try arguments.client(), AgentCall(call: try HTTPCall(GossipClient.defaultAddress).authorized(by: tokenFile))
+            try arguments.client(),
+            AgentCall(call: try HTTPCall(service: GossipClient.defaultAddress).authorized(by: tokenFile))
         )
         for client in [agent, other] where (try? await client.object(.getFailover))?["tags"] != nil {
             return client

@@ -35,8 +35,7 @@ struct FailoverOptions: ParsableArguments {
     )
     var adopt = false
 
-    @Option(help: "A file with the token that requests to move tags and to drain servers need.")
-    var tokenFile: String?
+    @OptionGroup var tokens: TokenArguments
 
     @Option(help: "Serve /failover, /metrics and /healthz at this address, such as 127.0.0.1:8080 or 8080.")
     var http: HostAndPort?

@@ -66,16 +66,13 @@ struct FailoverRunCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let runner = node.log.runner(at: options.http)
+        let runner = node.log.runner(at: options.http, try options.tokens.access())
         var record = RunRecord.ofThisProcess
         let files = node.plans.map { record.file(at: $0) }
         record.save()
         let part = try await service().part(
-            plans: files, access: ConsoleAccess(token: options.tokenFile.map(token(in:))),
+            plans: files,
             EventPrinter(isJSON: options.json), runner.metrics, reload: options.keys.reloading)
-        if let http = options.http, !http.isLoopback, options.tokenFile == nil {
-            Terminal.complain("warning: anyone who reaches \(http) can move tags: protect it with --token-file")
-        }
         try await runner.run([part], serving: "tags and metrics")
     }
 }

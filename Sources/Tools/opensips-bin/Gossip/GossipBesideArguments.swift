@@ -22,6 +22,8 @@ struct GossipBesideArguments: ParsableArguments {
             """)
     var http: HostAndPort?
 
+    @OptionGroup var tokens: TokenArguments
+
     @Option(
         help: "With --gossip: the file in which this node remembers members, votes and its generation over restarts.")
     var memory: String?

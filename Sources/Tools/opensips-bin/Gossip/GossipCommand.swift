@@ -26,8 +26,8 @@ struct GossipRunCommand: AsyncParsableCommand {
             restart each member with --key-file and --accept-unencrypted, then each with --key-file only.
 
             --http serves a web page at /. 'gossip members', 'gossip owners' and 'gossip state' use the same address. /metrics is for \
-            Prometheus; /healthz answers 200 if the node has the state of the cluster or is its first member. Anyone who can reach \
-            this address can change the state of the node.
+            Prometheus; /healthz answers 200 if the node has the state of the cluster or is its first member. Other users \
+            and machines need a token to read or change the state.
 
             With --json each line is an object with time (seconds) and event: joined; member_up, member_suspected, member_down, \
             member_left, member_forgotten with node; state with node, key and value (null if deleted); acquired with flag and fence \
@@ -42,6 +42,8 @@ struct GossipRunCommand: AsyncParsableCommand {
     @Option(help: "Serve the web page, JSON and metrics at this address, such as 127.0.0.1:8080 or 8080.")
     var http: HostAndPort?
 
+    @OptionGroup var tokens: TokenArguments
+
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
@@ -50,7 +52,7 @@ struct GossipRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let member = try membership.member()
-        let runner = membership.log.runner(at: http)
+        let runner = membership.log.runner(at: http, try tokens.access())
         var configuration = try membership.configuration(member)
         configuration.leavesAtEnd = !noLeave
         let node = try GossipNode(configuration)

@@ -15,6 +15,7 @@ struct KeyFile: Sendable {
     /// Throws an error unless this build can use the keys.
     func keys() throws -> GossipKeys {
         #if Sodium
+            try validating { try WholeFile(path).requirePrivate("the key") }
             let bytes: [UInt8]
             do { bytes = try contents ?? WholeFile(path).contents(upTo: 1 << 20) } catch {
                 throw ValidationError("cannot read the key file \(path): \(error)")

@@ -86,7 +86,7 @@ struct RunningMemberArguments: ParsableArguments {
     }
 
     var client: GossipClient {
-        get throws { try GossipClient(HTTPCall(address, timeout: .seconds(timeout)), tokenFile: tokenFile) }
+        get throws { try GossipClient(HTTPCall(service: address, timeout: .seconds(timeout)), tokenFile: tokenFile) }
     }
 }
 

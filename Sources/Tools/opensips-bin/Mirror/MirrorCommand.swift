@@ -2,7 +2,9 @@ import ArgumentParser
 import BINFormats
 import BINMessages
 import BINProvisioning
+import BINQuestions
 import BINServices
+import BINSources
 import BINStore
 import BINWire
 
@@ -15,8 +17,8 @@ struct MirrorCommand: Joining {
             opensips-bin mirror --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --to sqlite:mirror.db
             opensips-bin mirror --config cluster.yaml --to redis://127.0.0.1:6379
 
-            Without --from or configured nodes, the command lists the server of this machine and reads its traffic. Otherwise \
-            it joins the cluster. Name every node then, because each sends its own changes; or admit all nodes with --open.
+            Without --from or configured nodes, the command follows the agent of this machine. Without an agent, it lists the \
+            server and reads its traffic. With --from, it joins the cluster, and admits the nodes that the named ones describe.
 
             The mirror reads all records, and then writes every change. If it may have missed some, it says so and reads them \
             again. Stored records that the cluster no longer has are set aside until they expire, and --restore can give \
@@ -65,7 +67,7 @@ struct MirrorCommand: Joining {
 
     @Flag(
         help: """
-            Tell contacts apart by URI and Call-ID if packets do not say how, as servers with matching_mode 1 do.
+            State that the servers have matching_mode 1. Otherwise the mirror finds that out by reading the contacts again.
             """)
     var matchCallID = false
 
@@ -77,6 +79,8 @@ struct MirrorCommand: Joining {
 
     @Option(help: "Serve /nodes, /metrics and /healthz at this address, such as 127.0.0.1:8080 or 8080.")
     var http: HostAndPort?
+
+    @OptionGroup var tokens: TokenArguments
 
     @Option(help: "Also send all received packets to Homer at this address, such as udp:10.0.0.5:9060 (HEP3).")
     var hep: HEPAddress?
@@ -99,13 +103,19 @@ struct MirrorCommand: Joining {
 
     func run() async throws {
         let settings = try membership.provisioning()
-        let runner = membership.log.runner(at: http)
+        let runner = membership.log.runner(at: http, try tokens.access())
         let printer = EventPrinter(
             isJSON: json, interpreter: Interpreter(release: settings.ownRelease), hep: try hep?.open())
-        var mirror = MirrorService(
-            restore ? .restore : replace ? .replace : .sweep, release: settings.release, matchesCallID: matchCallID)
+        let start: MirrorService.Start = restore ? .restore : replace ? .replace : .sweep
+        let agent = try await choice.agent?.source(for: .mirror)
+        var mirror =
+            agent.map { MirrorService(start, behind: $0) }
+            ?? MirrorService(start, release: settings.release, matchesCallID: matchCallID)
         // The printer sees the packets only to send them to Homer.
-        let (source, running) = try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
+        let (source, running) =
+            if let agent { (agent as any ClusterSource, ServicePart(services: [])) } else {
+                try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
+            }
         let part = try await mirror.part(
             of: source, to: StoreLocation(target: to), names: ScriptNames(settings), printer, runner.metrics)
         try await runner.run([part, running], serving: "nodes and metrics")

@@ -32,7 +32,7 @@ struct ResultPrinter {
     mutating func print(_ record: ListedRecord, fields: [String]) -> Bool {
         count += 1
         if isJSON {
-            record.writeObject(to: output)
+            record.writeObject(to: output, protectsID: true)
             output.append(UInt8(ascii: "\n"))
             output.flushIfFull()
         } else {

@@ -57,6 +57,8 @@ struct RelayRunCommand: Joining {
     @Option(help: "Serve /relay, /nodes, /metrics and /healthz at this address, such as 127.0.0.1:8080 or 8080.")
     var http: HostAndPort?
 
+    @OptionGroup var tokens: TokenArguments
+
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
@@ -69,7 +71,7 @@ struct RelayRunCommand: Joining {
         var member = try membership.member(cluster)
         let relays = cluster.relays.filter { $0.node != member.node }
         member.nodes += relays
-        let runner = membership.log.runner(at: http)
+        let runner = membership.log.runner(at: http, try tokens.access())
         let names = flags.map { $0.split(separator: ",").map(String.init) } ?? cluster.branchFlags
         let relay = try await RelayNode(
             membership.configuration(member), flags: names, relays: Set(relays.map(\.node)),

@@ -20,12 +20,13 @@ struct ContactsCommand: JoiningForRecords {
             leaving, so the other nodes report this one as down afterwards.
 
             From a capture: rebuilds the state of each node at a time, by the rules of its release, from the packets that it \
-            sent and received. State from before the capture is unknown. 'seen on' names the nodes that certainly had the contact. \
+            sent and received. State from before the capture is unknown. 'seen on' names the nodes that certainly had the contact; \
+            if its fields differ among them, each form has a row. \
             --node prints the contacts of one node.
 
             Contacts are printed in the order in which they were added; those of agents, Redis and MI in no order.
 
-            Exit status: 0 the contacts were printed, 1 reading them failed or broke off, 2 wrong usage.
+            Exit status: 0 the contacts were printed, 1 some or all could not be read, 2 wrong usage.
             """)
 
     @OptionGroup var source: RecordArguments
@@ -68,7 +69,7 @@ struct DialogsCommand: JoiningForRecords {
             See contacts --help. Dialogs are replicated when they are confirmed. Of several with one Call-ID, the management \
             interface answers --call-id with the first.
 
-            Exit status: 0 the dialogs were printed, 1 reading them failed or broke off, 2 wrong usage.
+            Exit status: 0 the dialogs were printed, 1 some or all could not be read, 2 wrong usage.
             """)
 
     @OptionGroup var source: RecordArguments

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINCapture
 import BINFormats
 import BINManagement
+import BINQuestions
 import BINReplica
 import BINStore
 import OpenSIPSBIN
@@ -19,8 +20,8 @@ struct WatchCommand: Joining {
             expired. If changes may be missing, it prints 'stale' with the reason, reads the state again, and prints the \
             difference and 'current'. A capture does not show the state before it, so it is never current.
 
-            Without a capture, --from or configured nodes, the command lists the server of this machine and reads its \
-            traffic. That changes nothing in the cluster. As a member, it also admits the nodes that the named ones \
+            Without a capture, --from or configured nodes, the command follows the agent of this machine. Without an agent, it \
+            lists the server and reads its traffic. That changes nothing in the cluster. As a member, it also admits the nodes that the named ones \
             describe, unless --closed is given.
 
             With --json each line is an object with change, and except for captures with time (seconds). A changed record \
@@ -41,7 +42,7 @@ struct WatchCommand: Joining {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    @Flag(help: "Tell contacts apart by URI and Call-ID if packets do not say how, as servers with matching_mode 1 do.")
+    @Flag(help: "State that the servers have matching_mode 1. A capture needs this; a live source shows it by itself.")
     var matchCallID = false
 
     @OptionGroup var servers: ServerArguments
@@ -59,7 +60,12 @@ struct WatchCommand: Joining {
         var options = Cluster.Options(release: try choice.release)
         options.matchesCallID = matchCallID
         do {
-            try await choice.using { [options] in try await Cluster.changes(of: only, in: $0, options, print) }
+            try await choice.using { [options] source in
+                if let agent = source as? AgentSource {
+                    return try await Cluster.changes(of: only, through: agent.call, print)
+                }
+                try await Cluster.changes(of: only, in: source, options, print)
+            }
         } catch is Interrupted {}
     }
 

@@ -38,7 +38,10 @@ struct SetupPlan {
         keyPath = ClusterFile.resolve(former.agent.keyFile ?? Installation.keys, from: path)
         startsService = isPackaged && WholeFile("/run/systemd/system").exists
         var setup = survey.setup
-        if !startsService { (setup.keyFile, setup.tokenFile) = (Installation.keys, Installation.token) }
+        if !startsService {
+            (setup.keyFile, setup.tokenFile) = (Installation.keys, Installation.token)
+            setup.readTokenFile = Installation.readToken
+        }
         access = startsService ? survey.access : nil
         let lacksAccess = await access?.isGranted == false
         if lacksAccess, former.management.isEmpty { setup.management = setup.management ?? survey.unusualManagement }
@@ -47,7 +50,12 @@ struct SetupPlan {
         if !token.exists {
             setup.addsToken = true
             files.append((token, Array("\(newSecret(bytes: 16))\n".utf8), 0o600))
-            lines.append("write a new token to \(token.path); commands and programs need it to change something")
+            lines.append("write a new token to \(token.path); programs need it to change something")
+        }
+        let readToken = WholeFile(ClusterFile.resolve(former.agent.readTokenFile ?? Installation.readToken, from: path))
+        if !readToken.exists {
+            files.append((readToken, Array("\(newSecret(bytes: 16))\n".utf8), 0o600))
+            lines.append("write a token that only reads to \(readToken.path), for monitoring")
         }
         try naming { try setup.apply(to: &text) }
         let settings = try text.settings
@@ -137,7 +145,7 @@ struct SetupPlan {
             commands.append("systemctl start opensips-bin")
         } else if !files.isEmpty {
             commands.append(
-                "systemctl \(needsRestart || !AgentReloadCommand.isPossible ? "restart" : "reload") opensips-bin")
+                "systemctl \(needsRestart ? "restart" : "reload") opensips-bin")
         }
         lines += commands.map { command in
             "run '\(command)'"

@@ -19,7 +19,7 @@ struct SourceChoice: Sendable {
     enum Purpose: Sendable {
         /// The records of one kind. A member asks only the first named node that runs.
         case records(ClusterRecord.Kind)
-        /// The contacts of all named nodes.
+        /// The contacts and dialogs of all named nodes.
         case comparison
         /// The contacts and dialogs of all named nodes, and a member that writes to them.
         case repair
@@ -93,7 +93,7 @@ struct SourceChoice: Sendable {
         guard origin == .member else { return }
         switch purpose {
         case .topology: _ = try session.target()
-        case .mirror: try membership.validating { _ = try ClusterMember(mirrorMember()) }
+        case .mirror: try validating { _ = try ClusterMember(mirrorMember()) }
         default: try membership.check()
         }
     }
@@ -120,6 +120,11 @@ struct SourceChoice: Sendable {
 
     /// Returns about the time of the long list that the agent's copy would save. Without a row, it never has such a copy.
     private func patienceWithAgent() async throws -> Duration {
+        switch purpose {
+        // After a boot, the agent needs a moment to find its server.
+        case .stream, .mirror: return .seconds(30)
+        default: break
+        }
         guard let question else { return .zero }
         let source = try await serverSource()
         guard source.hasRow(try membership.provisioning().rowChoice, for: question.kind),
@@ -276,8 +281,7 @@ struct SourceChoice: Sendable {
             let first = try session.target()
             // Each node broadcasts its own counters.
             (options.kinds, target) = ([kind], kind.subject == nil ? nil : first)
-        case .comparison: options.kinds = [.contact]
-        case .repair: options.kinds = [.contact, .dialog]
+        case .comparison, .repair: options.kinds = [.contact, .dialog]
         case .topology: options.kinds = []
         }
         (options.isBrief, options.timeout) = (true, .seconds(session.timeout))

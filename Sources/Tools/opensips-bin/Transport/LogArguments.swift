@@ -25,12 +25,12 @@ struct LogArguments: ParsableArguments {
     var quietLogger: Logger { logger(default: .error) }
 
     /// Returns the runner of a service, which serves HTTP if there is an address.
-    func runner(at address: HostAndPort?, _ certificates: PageCertificates? = nil, hasToken: Bool = false)
+    func runner(at address: HostAndPort?, _ access: HTTPAccess, _ certificates: PageCertificates? = nil)
         -> ServiceRunner
     {
         let http = address.map { address in
             var configuration = HTTPListener.Configuration(address)
-            configuration.admitsAnyName = hasToken
+            configuration.access = { access }
             certificates?.apply(to: &configuration)
             return configuration
         }

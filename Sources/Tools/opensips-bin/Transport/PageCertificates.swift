@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINTransport
 import BINWeb
+import LibC
 
 /// The certificates of a web page and of its readers.
 struct PageCertificates: ParsableArguments {
@@ -21,6 +22,7 @@ struct PageCertificates: ParsableArguments {
                     ? "--http-certificate and --http-key need each other"
                     : "--http-trust needs --http-certificate and --http-key")
         }
+        if let httpKey { try validating { try WholeFile(httpKey).requirePrivate("the key") } }
         #if !TLS
             throw ValidationError("this build has no TLS: build it with --traits TLS")
         #endif

@@ -3,6 +3,7 @@ import BINNode
 import BINProvisioning
 import BINTransport
 import BINWire
+import LibC
 
 struct TLSArguments: ParsableArguments {
     @Option(help: "PEM file with the certificate of this node, followed by the intermediate certificates.")
@@ -22,6 +23,7 @@ struct TLSArguments: ParsableArguments {
 
     func validate() throws {
         if (certificate == nil) != (key == nil) { throw ValidationError("--certificate and --key need each other") }
+        if let key { try validating { try WholeFile(key).requirePrivate("the key") } }
         if insecure, !pin.isEmpty || trust != nil {
             throw ValidationError("--insecure cannot be combined with --pin and --trust")
         }

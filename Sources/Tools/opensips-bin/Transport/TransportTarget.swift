@@ -18,11 +18,9 @@ extension BINEndpoint {
     }
 }
 
-extension ParsableArguments {
-    /// Runs `body`, and reports any error as wrong usage of the command.
-    func validating<Result>(_ body: () throws -> Result) throws -> Result {
-        do { return try body() } catch let error as ValidationError { throw error } catch {
-            throw ValidationError("\(error)")
-        }
+/// Makes each error of `body` a mistake in the usage.
+func validating<Result>(_ body: () throws -> Result) throws -> Result {
+    do { return try body() } catch let error as ValidationError { throw error } catch {
+        throw ValidationError("\(error)")
     }
 }

@@ -51,8 +51,12 @@ private struct FollowerBench {
     private let reader: Int
     private var copy: [ClusterRecord.ID: ClusterRecord] = [:]
     private var isCurrent = false
+    /// A follower of the reader's stream, as a mirror beside an agent is.
+    private var second = Follower(relayedWithSeed: 2)
+    private var relay = RelayedChanges()
 
     init() {
+        second.follow(Self.kinds)
         follower.queueLimit = 1500
         reader = follower.addReader(of: Self.kinds, isDetailed: true)
         tick()
@@ -241,7 +245,14 @@ private struct FollowerBench {
                 isCurrent = change == .current
             }
             change.apply(to: &copy)
+            relay.pass(change, wasFound: details.wasFound, to: &second)
         }
+        try require((second.gap(in: Self.kinds) == nil) == isCurrent, "the relayed copy has another currency")
+        guard isCurrent else { return }
+        var relayed: [ClusterRecord.ID: ClusterRecord] = [:]
+        var all = ReplicaDifference(from: Replica(second.replica.configuration), to: second.replica, of: Self.kinds)
+        while let changes = all.next() { for change in changes { change.apply(to: &relayed) } }
+        try require(lines(of: relayed) == copied, "the relayed copy \(lines(of: relayed)) is not \(copied)")
     }
 
     private func line(_ contact: Contact) -> String? {
@@ -255,7 +266,9 @@ private struct FollowerBench {
         return (contacts.values.compactMap(line) + calls.values.map { "call \($0)" } + counted).sorted()
     }
 
-    private var copied: [String] {
+    private var copied: [String] { lines(of: copy) }
+
+    private func lines(of copy: [ClusterRecord.ID: ClusterRecord]) -> [String] {
         copy.values.compactMap { record -> String? in
             switch record {
             case .contact(let contact): line(contact)

@@ -24,7 +24,7 @@ struct StartCheck: SettingsCheck {
         findings { file in
             let order = file.orderFaults.map(fault)
             guard !runs(file) else { return order.filter { $0.effect != SettingsFault.refusalEffect } }
-            return order + words(in: file) + entries(in: file) + phones(in: file) + tags(in: file)
+            return order + words(in: file) + entries(in: file) + phones(in: file) + databases(in: file) + tags(in: file)
         }
     }
 

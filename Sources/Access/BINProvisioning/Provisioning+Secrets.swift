@@ -1,0 +1,16 @@
+import ManagementProtocol
+
+extension Provisioning {
+    /// A phrase that names a password in these settings; nil if they have none.
+    var secret: String? {
+        if let mirror, mirror.contains(/:\/\/[^\/]*@|password=/) { return "the password of 'mirror'" }
+        if management.contains(where: \.hasPassword) { return "the password of 'mi'" }
+        // Whoever knows the path of a webhook can post to it.
+        return notify?.command.contains(/https?:\/\/(?!127\.|localhost\b)[^\s\/]+\/\S|:\/\/[^\s\/]*@/) == true
+            ? "the URL in 'notify'" : nil
+    }
+}
+
+extension ManagementAddress {
+    var hasPassword: Bool { if case .http(let web) = self { web.password != nil } else { false } }
+}
