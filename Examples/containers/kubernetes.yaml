@@ -26,6 +26,7 @@ spec:
   template:
     metadata: {labels: {app: failover}}
     spec:
+      securityContext: {fsGroup: 65532}
       nodeSelector: {opensips: "yes"}
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
@@ -68,6 +69,7 @@ spec:
   template:
     metadata: {labels: {app: witness}}
     spec:
+      securityContext: {fsGroup: 65532}
       hostname: witness
       subdomain: opensips-bin
       containers:

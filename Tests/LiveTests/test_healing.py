@@ -15,7 +15,7 @@ import pytest
 from harness.agents import at, get, healing_problem, is_healing, repairs, steps, wait_for_healing, wait_for_health
 from harness.changes import Copy
 from harness.cluster import MEMBERS
-from harness.configuration import WITHOUT_COUNTS, modules, parameters
+from harness.configuration import ONE_TAG, WITHOUT_COUNTS, modules, parameters
 from harness.faults import APART, CUT, SLOW_SEND, close_connections, counted, filtered, forge
 from harness.mi import interface
 from harness.network import MEMBER, NODES, ROW, STRANGER, address, fetch
@@ -351,7 +351,8 @@ def test_gateways_follow_the_node_that_probes(cluster):
         INSERT INTO load_balancer (group_id, dst_uri, resources) VALUES (1, 'sip:127.0.34.101', 'calls=9');
         INSERT INTO dr_gateways (gwid, type, address) VALUES ('g', 0, '127.0.34.101');
         INSERT INTO dr_carriers (carrierid, gwlist) VALUES ('c', 'g');""")
-    begin(cluster, modules("db_sqlite", *names),
+    # With one tag, server 2 is a backup. Otherwise it would serve, and agents would switch no gateway off there.
+    begin(cluster, modules("db_sqlite", *names), ONE_TAG,
           *(parameters(name, db_url=f"sqlite://{file}", cluster_id=1, cluster_sharing_tag="vip") for name in names))
     first, second, _ = cluster.servers
 

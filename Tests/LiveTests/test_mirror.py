@@ -10,6 +10,7 @@ import os
 import random
 import re
 import time
+import urllib.request
 
 import pytest
 from harness import ROOT
@@ -17,7 +18,7 @@ from harness.changes import SEEDS
 from harness.cluster import joining, named
 from harness.configuration import combined, modules, parameters, preamble, replacing, without
 from harness.faults import RESET, SUBNET, filtered, firewall
-from harness.network import MEMBER, address, fetch_json
+from harness.network import MEMBER, address, fetch, fetch_json
 from harness.phones import HOST
 from harness.server import CAPABILITY
 from harness.stores import ask_redis, complaint, rows, start_redis, wait_for_mirror
@@ -181,6 +182,24 @@ def test_a_mirror_needs_not_join(cluster):
     cluster.phones.traffic(dice, 2)
     wait("the file equals the server", lambda: in_file(path) == cluster.servers[0].records(), 5)
     assert syncs == [server.syncs() for server in cluster.servers], "the servers synced"
+
+
+@pytest.mark.cluster(row=True)
+@pytest.mark.parametrize("follows_agent", [True, False], ids=["through_the_agent", "by_the_traffic"])
+def test_a_mirror_has_what_agents_write(cluster, follows_agent):
+    cluster.start_with_agents(settings="heal: on\nprograms: {publish: true}")
+    path, server = cluster.file(), cluster.servers[0]
+    source = ["--config", cluster.directory / "agent1.yaml"] if follows_agent else ["--mi", server.interface]
+    mirror = cluster.launch("mirror", *source, "--to", f"sqlite:{path}", "--http", 8000)
+    wait_for_mirror(0)
+    token = (cluster.directory / "state1/agent-5580.token").read_text().strip()
+    contact = {"aor": "sip:published@test", "contact": "sip:a@192.0.2.1", "lifetime": 600}
+    fetch(urllib.request.Request(f"http://{address(1)}:5580/v1/published", json.dumps(contact).encode(),
+                                 {"Authorization": f"Bearer {token}"}, method="PUT"), timeout=30)
+    cluster.phones.traffic(random.Random(2), 2)
+    assert any(user.startswith("published") for user in server.users())
+    wait("the file equals the server", lambda: in_file(path) == server.records(), 10)
+    assert ("asked the agent" in mirror.errors) == follows_agent
 
 
 def listing(server):

@@ -224,7 +224,7 @@ def test_publishing_is_closed_unless_permitted(cluster):
     cluster.agent(1).stop()
     config = f"{cluster.directory}/agent1.yaml"
     cluster.launch("agent", "--stop-unlinks", "--config", config, "--token-file", f"{cluster.directory}/token")
-    assert "needs a token" in refusal(lambda: opensips_bin.connect(address(1)))
+    assert "has another token" in refusal(lambda: opensips_bin.connect(address(1), token="another"))
     with opensips_bin.connect(address(1), token=token + "\n") as program:
         wait("the agent knows the others", lambda: [s.state for s in program.status().servers].count("up") == 3, 40)
         answer = wait("only its server gets the phone", lambda: (text := refusal(lambda: program.publish(bob)))

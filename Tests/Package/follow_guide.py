@@ -130,6 +130,20 @@ def follow_guide():
     assert not left, f"the purge has left {left}"
 
 
+def keep_a_password():
+    """The service refuses a webhook that all users can read, and gets a private file from systemd."""
+    former = CONFIG.read_text()
+    CONFIG.write_text(former + "notify: curl https://chat.example.org/hooks/sip\n")
+    run("opensips-bin agent reload", 1)
+    CONFIG.chmod(0o600)
+    assert "changes of notify" in run("opensips-bin agent reload")
+    run("systemctl restart opensips-bin")
+    wait("the agent runs with a private file", lambda: run("opensips-bin agent keys --json", None))
+    CONFIG.write_text(former)
+    CONFIG.chmod(0o644)
+    run("systemctl reload opensips-bin")
+
+
 def operate():
     """Does what Guides/operate.md says, as far as one host can."""
     run("opensips-bin agent setup --yes")
@@ -140,6 +154,7 @@ def operate():
     configure("")
     wait("the agent listens for other agents", lambda: run("opensips-bin agent keys --json", None))
     run("setpriv --reuid 65534 opensips-bin failover drain --for 1m", 1)
+    keep_a_password()
     process, good = unit("opensips-bin", "MainPID"), CONFIG.read_text()
     for line in ("miror: a.db", "state: on"):
         CONFIG.write_text(good + line)

@@ -151,8 +151,19 @@ class Bench(contextlib.ExitStack):
                 ask("set", key, value["string"])
         return f"redis://127.0.0.1:{port}", ask
 
+    @property
+    def token(self):
+        """The file of the token with which requests write."""
+        file = self.folder / "token"
+        if not file.exists():
+            file.touch(0o600)
+            file.write_text(os.urandom(16).hex())
+        return file
+
     def request(self, port, path, method="GET", body=None):
         """Repeats a request until it succeeds, and returns the response."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, method=method)
+        if method != "GET":
+            request.add_header("Authorization", f"Bearer {self.token.read_text()}")
         return self.enter_context(self.until(f"answer to {method} {path}", lambda: opener.open(request, timeout=30)))

@@ -165,7 +165,8 @@ def visitors():
 
 def gossip():
     port = free_port()
-    output = bench.start(f"gossip --id 1 --listen bin:127.0.0.1:{free_port()} --flag duty=1 --json --http {port}")
+    output = bench.start(f"gossip --id 1 --listen bin:127.0.0.1:{free_port()} --flag duty=1 --json --http {port} "
+                         f"--token-file {bench.token}")
     routes("gossip", port, "/state/key", "PUT", b"value")
     settle()
     routes("gossip", port, "/ /members /owners /state /state/key /events /metrics /healthz")
@@ -178,7 +179,7 @@ def gossip():
 def failover():
     port, plan = free_port(), bench.folder / "failover.yaml"
     plan.write_text(re.sub("25560|5555|8888", lambda _: str(free_port()), plan.read_text()))
-    output = bench.start(f"failover --plan {plan} --id 3 --witness --memory . --json --http {port}")
+    output = bench.start(f"failover --plan {plan} --id 3 --witness --memory . --json --http {port} --token-file {bench.token}")
     routes("failover", port, "/failover /metrics /members /owners /state")
     health("failover", port)
     command("failover status", f"--http {port}")
@@ -193,7 +194,8 @@ def agent():
     """An agent beside a stand-in for the management interface of its server."""
     port, server = free_port(), bench.management_interface()
     settings = bench.folder / "agent.yaml"
-    settings.write_text(json.dumps({"agent": {"listen": f"bin:127.0.0.1:{free_port()}"}}))
+    settings.write_text(json.dumps({"agent": {"listen": f"bin:127.0.0.1:{free_port()}", "token-file": str(bench.token),
+                                              "token-for": "writes"}}))
     bench.start(f"agent --config {settings} --mi {server} --heal --key-file example.keys --state state --http {port}")
     bench.until("server", lambda: json.load(bench.request(port, "/v1/nodes"))["view"]["node"])
     routes("agent", port, "/v1/planned/drain/1?force=true /v1/planned/silence/silent-server?seconds=600", "PUT")

@@ -105,6 +105,7 @@ def routing(script):
 
 # Servers log errors about a listed node that does not run.
 WITHOUT_MEMBER = without(f"node_id={MEMBER},")
+ONE_TAG = combined(without(r'"sharing_tag", "host'), *(replacing(f'tag("host{n}")', 'tag("vip")') for n in (1, 2)))
 WITHOUT_COUNTS = combined(without("(profile|pipe)_replication_cluster"), replacing('/b"', '"'), replacing("/b;", ";"))
 FEDERATION = combined(
     replacing("full-sharing-cluster", "federation-cachedb-cluster"), replacing('"use_domain", 0', '"use_domain", 1'),

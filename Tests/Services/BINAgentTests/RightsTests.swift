@@ -1,3 +1,4 @@
+import AgentProtocol
 import BINAnalysis
 import BINFormats
 import BINGossip
@@ -60,6 +61,7 @@ import Testing
         -> HTTPRequest
     {
         var request = try #require(HTTPRequest(method, target: path.replacing(/\{\w+\}/, with: "1"), body: []))
+        if path == AgentMessage.path { request.body = try AgentMessage(.askReport(), number: 1, node: 1).encoded() }
         request.headers["authorization"] = token.map { "Bearer \($0)" }
         request.has = { [request] in await access.grants($0, to: caller, request) }
         return request
@@ -120,6 +122,12 @@ import Testing
         #expect(try await HTTPCall(address, timeout: busyLimit).ask(.GET, "/").body == Array("records\n".utf8))
         #expect(try await HTTPCall(service: address, timeout: busyLimit).ask(.GET, "/").body == Array("control\n".utf8))
         #expect(ControlSocket.addresses().contains(address))
+    }
+
+    @Test func `a reader can only ask the other agents`() async throws {
+        var order = try request(.POST, AgentMessage.path, token: access.readToken, from: stranger)
+        order.body = []
+        #expect(try await service("agent").respond(order).status == .unauthorized)
     }
 
     @Test func `a proxy does not lend its user to its clients`() async throws {
