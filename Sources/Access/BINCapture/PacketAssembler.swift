@@ -141,6 +141,9 @@ public struct PacketAssembler: Sendable {
             }
             receive(earlier, &sink)
             guard passes else { return }
+        } else {
+            // A file can have other interfaces too, whose frames must not overtake those that wait.
+            receive(translated.release(), &sink)
         }
         receivePayload(of: packet, in: frame, &sink)
     }

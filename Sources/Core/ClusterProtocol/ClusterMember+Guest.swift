@@ -70,8 +70,13 @@ extension ClusterMember {
             return own.filter { $0.name != contacts.name }
                 + [(contacts.name, standsIn), (GuestMark.standby, contacts.announcedState)]
         }
-        guard !configuration.takesPings, !own.contains(where: { $0.name == GuestMark.contacts }) else { return own }
-        return own + [(GuestMark.contacts, false), (GuestMark.observer, false)]
+        guard !configuration.takesPings else { return own }
+        let names = own.map(\.name)
+        guard names.contains(GuestMark.contacts) else {
+            return own + [(GuestMark.contacts, false), (GuestMark.observer, false)]
+        }
+        let looksLikeServer = names.contains(WireName(CapabilityName.dialogs)) && !names.contains(GuestMark.standIn)
+        return looksLikeServer ? own + [(GuestMark.standIn, false)] : own
     }
 
     /// The time of the next repetition. It corrects outdated states that servers pass on to each other (GU-5).

@@ -8,7 +8,7 @@ package enum GuestMark {
     package static let standby = WireName("ext-standby")
     /// The member has no contacts. It announces them only to withdraw an earlier announcement of its id.
     package static let observer = WireName("ext-observer")
-    /// The member plays a server in a test or a demo, but deletes no calls when a node comes up.
+    /// The member has the capabilities of a server, but deletes no calls when a node comes up.
     package static let standIn = WireName("ext-stand-in")
 
     /// Returns whether a capability marks a guest.

@@ -2,6 +2,7 @@ public import BINCapture
 import BINFormats
 public import BINMessages
 public import BINWire
+import Synchronization
 
 /// A filter for packets.
 ///
@@ -80,6 +81,8 @@ public struct PacketFilter: Sendable {
         /// The normalised names of the fields that are only compared as numbers, and of those that never are.
         let numbers: Set<String>
         let texts: Set<String>
+        /// The normalised names of the fields that are times.
+        let times: Set<String>
 
         static let declared = Keys(Catalogue.declared.candidates)
 
@@ -95,13 +98,26 @@ public struct PacketFilter: Sendable {
             normalised = Set(names.map(PacketFilter.normalised))
             let named = Dictionary(grouping: fields) { PacketFilter.normalised($0.name) }
             let headerNumbers = ["type", "version", "length", "node", "cluster", "source", "destination"]
+            // Only a user's field can hide these keys of packets.
+            let hiding = messages.filter(\.isCustom).flatMap(\.fields).flatMap(\.flattened)
+                .map { PacketFilter.normalised($0.name) }
             numbers = Set(named.keys + headerNumbers).filter { named[$0, default: []].allSatisfy(\.isOnlyNumber) }
                 .subtracting(["capability", "message", "layout", "time"])
+                .union(Set(["version", "length", "node", "source", "destination"]).subtracting(hiding))
+            times = Set(named.filter { $1.contains { $0.meaning == .unixTime } }.keys + ["time"])
             texts = Set(named.filter { $1.allSatisfy(\.isNeverNumber) }.keys + ["capability", "message", "layout"])
         }
     }
 
+    private final class Doubt: Sendable {
+        let key = Mutex<String?>(nil)
+    }
+
     private var expressions: [Expression] = []
+    private let doubt = Doubt()
+
+    /// A key that the filter has had to order, although its field had a text that is no number.
+    package var unorderedKey: String? { doubt.key.withLock { $0 } }
 
     /// Whether the filter has no terms, so that every packet passes.
     public var isEmpty: Bool { expressions.isEmpty }
@@ -200,8 +216,14 @@ public struct PacketFilter: Sendable {
             } else if comparison == .equal || comparison == .same || comparison == .notEqual {
                 alternatives = value.split(separator: "|", omittingEmptySubsequences: false).map(String.init)
             }
-            let time = CaptureTime(text: value[...])?.nanosecondsSinceEpoch
-            var number = key == "time" ? time : Int64(value) ?? time.map { $0 / 1_000_000_000 }
+            let isOrdering = [.less, .greater, .atLeast, .atMost].contains(comparison)
+            if isOrdering, keys.texts.contains(key) {
+                throw SyntaxError(
+                    description: "in the filter '\(text)', '\(name)' is a text, which only =, != and ~ compare")
+            }
+            let day = keys.times.contains(key) ? CaptureTime(day: value) : nil
+            let time = (day ?? CaptureTime(text: value[...]))?.nanosecondsSinceEpoch
+            var number = key == "time" ? time : (day == nil ? Int64(value) : nil) ?? time.map { $0 / 1_000_000_000 }
             var clock: WallClock?
             if key == "time", number == nil, case .daily(let nanoseconds, let zone)? = Moment(value) {
                 (number, clock) = (nanoseconds, zone)
@@ -211,16 +233,11 @@ public struct PacketFilter: Sendable {
                 values[form] = alternatives.compactMap { FormValue(typed: $0, as: form) }
             }
             let isOrdered = number != nil || key != "time" && values.values.joined().contains { $0.number != nil }
-            if !isOrdered, key == "time" || [.less, .greater, .atLeast, .atMost].contains(comparison) {
+            if !isOrdered, key == "time" || isOrdering {
                 throw SyntaxError(
                     description:
                         "in the filter '\(text)', '\(value)' is neither a number nor a time such as 12:01:56 or 2026-11-22 12:01:56"
                 )
-            }
-            let isOrdering = [.less, .greater, .atLeast, .atMost].contains(comparison)
-            if isOrdering, keys.texts.contains(key) {
-                throw SyntaxError(
-                    description: "in the filter '\(text)', '\(name)' is a text, which only =, != and ~ compare")
             }
             if keys.numbers.contains(key), number == nil,
                 let word = alternatives.first(where: { !$0.allSatisfy { $0.isNumber || "*-".contains($0) } })
@@ -393,7 +410,10 @@ public struct PacketFilter: Sendable {
         case .equal, .same, .notEqual: return term.alternatives.contains { PacketFilter.glob($0, text) }
         case .contains: return term.alternatives.contains { part in text.withUnsafeBytes { $0.contains(part) } }
         default:
-            guard let number = text.validatedString().flatMap({ Int64($0) }) else { return false }
+            guard let number = text.validatedString().flatMap({ Int64($0) }) else {
+                if !text.isEmpty { doubt.key.withLock { $0 = term.key } }
+                return false
+            }
             return matches(term, number: number)
         }
     }

@@ -57,10 +57,12 @@ extension HTTPRequest {
             return .text(.forbidden, "other web sites may not use this server")
         }
         if await has(right) { return nil }
-        guard right != .control else { return .text(.forbidden, "only root may do this; run the command with sudo") }
+        guard right != .control else {
+            return .text(.forbidden, "only root and the user of the service may do this, with a command on its machine")
+        }
         var response = HTTPResponse.text(
             .unauthorized,
-            "\(right == .write ? "the token that may write" : "a token") is needed; on the same machine, commands need none with sudo"
+            "\(right == .write ? "the token that may write" : "a token") is needed: give a command --token-file, or run it with sudo and the address 127.0.0.1"
         )
         response.headers = [("www-authenticate", "Basic realm=\"opensips-bin\", charset=\"UTF-8\"")]
         return response

@@ -29,8 +29,8 @@ import Testing
         }
     }
 
-    private mutating func packets() throws -> [String] {
-        try withFiles([writer.takeBytes()]) { paths in
+    private mutating func packets(and others: [[UInt8]] = []) throws -> [String] {
+        try withFiles([writer.takeBytes()] + others) { paths in
             var collector = Collector()
             try CaptureSet(paths).read(into: &collector)
             return collector.packets.map { "\($0.header.type) \($0.origin.source) \($0.origin.destination)" }
@@ -45,6 +45,16 @@ import Testing
             goesOut ? [(inner, peer), (inner, peer), (host, peer)] : [(peer, host), (peer, inner), (peer, inner)]
         for sent in 0..<3 { add(Int32(sent + 1), after: sent, flows) }
         #expect(try packets() == (1...3).map { goesOut ? "\($0) \(host) \(peer)" : "\($0) \(peer) \(host)" })
+    }
+
+    @Test mutating func `a frame of another interface does not overtake one that waits`() throws {
+        add(1, after: 0, [(Sample.alice, Sample.bob)])
+        var other = CaptureFileWriter()
+        let packet = Sample.packet(2)
+        let origin = PacketOrigin(
+            time: CaptureTime(nanosecondsSinceEpoch: 5000), transport: .udp, source: inner, destination: Sample.bob)
+        try other.append(packet.span.bytes, from: origin)
+        #expect(try packets(and: [other.takeBytes()]).map(\.first) == ["1", "2"])
     }
 
     @Test mutating func `the first packets of different connections all count, also the last one`() throws {

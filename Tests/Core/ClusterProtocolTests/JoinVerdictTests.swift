@@ -40,8 +40,8 @@ import Testing
         return member
     }
 
-    private func guest(_ id: Int32, knows: [Int32]) -> MemberConfiguration {
-        var guest = member(id, knows: knows, with: [CapabilityName.dialogs])
+    private func guest(_ id: Int32, knows: [Int32], with names: [String] = [dialogs]) -> MemberConfiguration {
+        var guest = member(id, knows: knows, with: names)
         guest.becomeHarmless(keeping: [.settings])
         guest.joinCondition = JoinCondition(doubt: "nothing was asked", consent: "--yes")
         return guest
@@ -77,10 +77,11 @@ import Testing
         #expect((simulation.members[9]?.joinRefusal == nil) == comesUp)
     }
 
-    @Test func `two such guests do not wait for each other`() throws {
+    @Test(arguments: [[dialogs], [contacts, dialogs]])
+    func `two such guests do not wait for each other`(names: [String]) throws {
         var simulation = Simulation(seed: 1)
-        try simulation.add(guest(8, knows: [9]))
-        try simulation.add(guest(9, knows: [8]))
+        try simulation.add(guest(8, knows: [9], with: names))
+        try simulation.add(guest(9, knows: [8], with: names))
         simulation.run(for: .seconds(2))
         #expect(simulation.events[8]?.contains(.nodeUp(9)) == true)
         #expect(simulation.events[9]?.contains(.nodeUp(8)) == true)

@@ -158,7 +158,8 @@
 
         @Test(arguments: [
             "mirror: redis://:planted@127.0.0.1", "mi: http://user:planted@127.0.0.1:8888/mi",
-            "notify: curl https://chat.example.org/hooks/planted",
+            "notify: curl https://chat.example.org/hooks/planted", "mirror: redis://:a/planted@127.0.0.1",
+            "notify: curl -u pager:planted http://127.0.0.1",
         ])
         func `a password that all users can read is refused`(line: String) async throws {
             defer { server.stop() }

@@ -38,7 +38,9 @@ import Testing
     func `inspect and convert reproduce a user's packets`(inspectKnows: Bool, convertKnows: Bool) async throws {
         let shown = try await Tool.run(["inspect", "--json", "--verify", capture()] + (inspectKnows ? schema : []))
         #expect(shown.status == 0 && !shown.output.contains("\"error\""), "\(shown.errors)")
-        #expect(shown.output.contains(#""cents":7,"id":"18446744073709551615","#) == inspectKnows)
+        #expect(
+            shown.output.contains(#""cents":7,"id":18446744073709551615,"idText":"18446744073709551615","#)
+                == inspectKnows)
         let words = ["convert", "-", "--raw", "\(folder)/raw"] + (convertKnows ? schema : [])
         #expect(try await Tool.run(words, input: Data(shown.output.utf8)).errors == "")
         #expect(FileManager.default.contents(atPath: "\(folder)/raw") == Data(packets.joined()))
@@ -88,7 +90,10 @@ import Testing
         #expect(try await converted("cents>38") == Data(packets[38...].joined()))
         var edited = SampleTariff(40)
         edited.isOpen = false
-        let edit = (#""cents":40,"id":"\#(UInt64.max)","isOpen":1"#, #""cents":40,"id":\#(UInt64.max),"isOpen":false"#)
+        let edit = (
+            #""cents":40,"id":\#(UInt64.max),"idText":"\#(UInt64.max)","isOpen":1"#,
+            #""cents":40,"id":18446744073709552000,"idText":"\#(UInt64.max)","isOpen":false"#
+        )
         #expect(try await converted("cents>0", replacing: edit) == Data(packets[..<39].joined() + edited.packet()))
     }
 

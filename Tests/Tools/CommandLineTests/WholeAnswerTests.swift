@@ -69,6 +69,15 @@ import Testing
         #expect(result.bytes == writer.copyBytes(), "\(result.errors)")
     }
 
+    @Test func `an edit of a packet that cannot be read is refused`() async throws {
+        var writer = PacketWriter()
+        try writer.begin(capability: Array("usrloc-contact-repl".utf8).span.bytes, type: 3, version: 5, framing: .v2_3)
+        try writer.write("cut off")
+        try writer.finish(routing: routing)
+        let result = try await converted(lines(of: writer.copyBytes()).replacing("cut off", with: "edited"))
+        #expect(result.bytes.isEmpty && result.errors.contains("was edited"), "\(result.errors)")
+    }
+
     @Test func `a missing version is taken only if no other fits`() async throws {
         var producer = try ReplicationProducer(for: Release(4, 0, 1), routing: routing)
         let counters = try #require(
@@ -79,10 +88,24 @@ import Testing
         #expect(vague.bytes.isEmpty && vague.errors.contains("has no version"), "\(vague.errors)")
     }
 
-    @Test(arguments: ["cseq=abc", "length!=long", "contact>5", "capability<3"])
+    @Test(arguments: ["cseq=abc", "length!=long", "contact>5", "capability<3", "node=abc"])
     func `a filter that cannot compare its field says so`(filter: String) async throws {
         let result = try await Tool.run(["inspect", "--filter", filter, "-"], input: Data(try inserts().joined()))
         #expect(result.status == 2 && result.errors.contains("in the filter"), "\(result.errors)")
+    }
+
+    @Test func `a filter that meets only texts says that it cannot order them`() async throws {
+        let result = try await Tool.run(["inspect", "--filter", "aor>5", "-"], input: Data(try inserts().joined()))
+        #expect(result.status == 1 && result.errors.contains("cannot compare 'aor'"), "\(result.errors)")
+    }
+
+    @Test(arguments: [("time>20270301", 0), ("time<2027-03-01", 1), ("time>20261231", 1)])
+    func `a date in a filter is that day`(filter: String, count: Int) async throws {
+        var file = CaptureFileWriter()
+        let packet = try inserts()[0]
+        try file.append(packet.span.bytes, from: origin)
+        let result = try await Tool.run(["inspect", "--json", "--filter", filter, "-"], input: Data(file.takeBytes()))
+        #expect(result.status == 0 && result.lines.count == count, "\(result.errors)")
     }
 
     @Test(arguments: ["inspect", "contacts"]) func `bare packets are read`(command: String) async throws {

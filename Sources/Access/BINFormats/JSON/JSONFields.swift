@@ -1,3 +1,4 @@
+import BINCapture
 package import BINMessages
 import BINWire
 
@@ -14,13 +15,17 @@ package struct JSONFields: FieldSource {
 
     package var names: [String] {
         guard case .object(let members) = object else { return [] }
-        return members.map(\.name).filter { !$0.hasSuffix("Text") || exactID(String($0.dropLast(4))) == nil }
+        return members.map(\.name).filter { !$0.hasSuffix("Text") || exactDigits(String($0.dropLast(4))) == nil }
     }
 
-    /// Returns the digits that come as a text beside a large id.
-    private func exactID(_ name: String) -> UInt64? {
-        guard object[name] != nil, let id = object[name + "Text"]?.string.flatMap({ UInt64($0) }) else { return nil }
-        return id >= 1 << 53 ? id : nil
+    /// Returns the digits that come as a text beside a large integer.
+    private func exactDigits(_ name: String) -> String? {
+        guard object[name] != nil, let digits = object[name + "Text"]?.string else { return nil }
+        return Int128(digits).map { $0.magnitude >= 1 << 53 } == true ? digits : nil
+    }
+
+    private static func mayBeRounded(_ digits: String) -> Bool {
+        digits.utf8.count > 15 || digits.utf8.contains { $0 | 0x20 == UInt8(ascii: "e") }
     }
 
     /// Returns the value of a field, and notes what to say if it does not fit.
@@ -33,12 +38,15 @@ package struct JSONFields: FieldSource {
         let kind: StaticString =
             meaning.flagNames == nil ? "a whole number in its range" : "a number or a list of known flags"
         guard var value = value(name, kind) else { return nil }
-        // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
-        if let digits = value.string { value = .number(digits) }
-        // A tool may have rounded the number. One that differs by more was edited.
-        if meaning == .contactID, case .number(let digits) = value, let id = exactID(name), Double(digits) == Double(id)
-        {
-            return Int64(bitPattern: id)
+        if let digits = value.string {
+            if meaning == .unixTime, let day = CaptureTime(day: digits) {
+                return day.nanosecondsSinceEpoch / 1_000_000_000
+            }
+            // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
+            value = .number(digits)
+        } else if case .number(let digits) = value, Self.mayBeRounded(digits), let exact = exactDigits(name) {
+            // A tool may have rounded the number. One that differs by more was edited.
+            if Double(digits) == Double(exact) { value = .number(exact) }
         }
         if let names = meaning.flagNames, let array = value.array {
             let strings = array.compactMap(\.string)

@@ -8,8 +8,8 @@ package struct FieldJSON {
     private let output: OutputBuffer
     /// The OpenSIPS releases that the sender may run. They determine the layout of packets inside dialog variables.
     package var releases = ReleaseSet.all
-    /// Whether integers beyond 2⁵³ are written so that they outlast tools that round them, such as jq 1.6. An id then
-    /// also comes as a text, whose name ends with `Text`. Any other such integer has quotes.
+    /// Whether integers beyond 2⁵³ are written so that they outlast tools that round them, such as jq 1.6. A field
+    /// then also comes as a text, whose name ends with `Text`. An integer without such a name has quotes.
     var protectsLargeIntegers = false
 
     package init(_ output: OutputBuffer) {
@@ -36,7 +36,7 @@ package struct FieldJSON {
             if !isInList, node.isSimple {
                 name(node.name, &needsComma)
                 if node.kind == .value64 {
-                    value(node, bytes)
+                    member64(node, among: nodes)
                 } else if node.kind != .text {
                     output.append(node.value)
                 } else if let text = try? node.text.bytes(in: bytes) {
@@ -62,8 +62,11 @@ package struct FieldJSON {
                     name(node.name, &needsComma)
                 }
                 if node.meaning == .variableName { variable = node.text }
-                if node.meaning != .variableValue || !embedded(variable, node.text, bytes) { value(node, bytes) }
-                if protectsLargeIntegers, node.meaning == .contactID, !isInList { appendText(ofID: node) }
+                if node.kind == .value64, !isInList {
+                    member64(node, among: nodes)
+                } else if node.meaning != .variableValue || !embedded(variable, node.text, bytes) {
+                    value(node, bytes)
+                }
                 needsComma = true
             case .beginList, .beginRecords:
                 name(node.name, &needsComma)
@@ -95,14 +98,31 @@ package struct FieldJSON {
         output.append(UInt8(ascii: "}"))
     }
 
-    /// Writes a further member with the digits of an id, if a `Double` cannot hold it.
-    func appendText(ofID node: FieldNode) {
+    private func member64(_ node: FieldNode, among nodes: [FieldNode]) {
+        guard protectsLargeIntegers, node.exceedsDouble else { return digits(node) }
+        let name = "\(node.name)Text"
+        guard !nodes.contains(where: { $0.name.equals(name) }) else { return quotedDigits(node) }
+        digits(node)
+        appendText(of: node)
+    }
+
+    private func digits(_ node: FieldNode) {
+        if node.isUnsigned { output.append(UInt64(bitPattern: node.value)) } else { output.append(node.value) }
+    }
+
+    private func quotedDigits(_ node: FieldNode) {
+        output.append(UInt8(ascii: "\""))
+        digits(node)
+        output.append(UInt8(ascii: "\""))
+    }
+
+    /// Writes a further member with the digits of an integer, if a `Double` cannot hold it.
+    func appendText(of node: FieldNode) {
         guard node.exceedsDouble else { return }
         output.append(",\"" as StaticString)
         output.append(node.name)
-        output.append("Text\":\"" as StaticString)
-        output.append(UInt64(bitPattern: node.value))
-        output.append(UInt8(ascii: "\""))
+        output.append("Text\":" as StaticString)
+        quotedDigits(node)
     }
 
     private func comma(_ needsComma: inout Bool) {
@@ -125,14 +145,7 @@ package struct FieldJSON {
                 output.append(node.value)
             }
         case .value64:
-            let hasQuotes = protectsLargeIntegers && node.meaning != .contactID && node.exceedsDouble
-            if hasQuotes { output.append(UInt8(ascii: "\"")) }
-            if node.isUnsigned {
-                output.append(UInt64(bitPattern: node.value))
-            } else {
-                output.append(node.value)
-            }
-            if hasQuotes { output.append(UInt8(ascii: "\"")) }
+            if protectsLargeIntegers, node.exceedsDouble { quotedDigits(node) } else { digits(node) }
         case .text:
             if let text = try? node.text.bytes(in: bytes) { self.text(text, node.meaning) }
         case .bytes:

@@ -62,8 +62,8 @@ package enum FormValue {
             self.init(text, as: form)
             return
         }
-        guard text.count == 8 else { return nil }
-        self.init("\(text.prefix(4))-\(text.dropFirst(4).prefix(2))-\(text.suffix(2))", as: form)
+        guard let day = CaptureTime(day: text) else { return nil }
+        self = .date(Double(day.nanosecondsSinceEpoch / 1_000_000_000 - Self.epoch))
     }
 
     /// The content of the field's string.
@@ -132,5 +132,13 @@ package enum FormValue {
         var digits = "\(unit + parts)".dropFirst()
         while digits.last == "0" { digits.removeLast() }
         return (Int64(whole) + carry + epoch, digits.isEmpty ? "" : ".\(digits)")
+    }
+}
+
+extension CaptureTime {
+    /// The local midnight at which a day such as 2027-03-01 or 20270301 begins; nil for other texts.
+    package init?(day text: String) {
+        guard let day = text.wholeMatch(of: /(\d{4})-?(\d\d)-?(\d\d)/) else { return nil }
+        self.init(text: "\(day.1)-\(day.2)-\(day.3) 00:00")
     }
 }

@@ -39,7 +39,7 @@ package struct ListedRecord: Sendable {
         defer { output.append(UInt8(ascii: "}")) }
         if let json {
             output.append(json.span.bytes.extracting(droppingLast: 1))
-            if protectsID, let id { values.appendText(ofID: id) }
+            if protectsID, let id { values.appendText(of: id) }
             return
         }
         let source = bytes.span.bytes
@@ -48,7 +48,7 @@ package struct ListedRecord: Sendable {
             output.append(member: field.name, afterComma: index > 0)
             if isKnown(field) { values.value(field, source) } else { output.append("null" as StaticString) }
         }
-        if protectsID, let id { values.appendText(ofID: id) }
+        if protectsID, let id { values.appendText(of: id) }
         if let node {
             output.append(",\"node\":" as StaticString)
             write(node: node, to: output)

@@ -27,7 +27,10 @@ package final class PacketComposer {
     /// Composes a packet that is to be sent or stored. Also refuses misspelt members, and those that contradict each other.
     package func composeWhole(_ object: JSONValue) throws(Failure) -> Composed {
         let members = PacketObject(object)
-        if let damaged = try members.damaged() { return damaged }
+        if let damaged = try members.damaged() {
+            guard let name = editedMember(of: object, damaged) else { return damaged }
+            throw Failure("'\(name)' was edited, but the packet is damaged, so it can only be sent unchanged")
+        }
         try members.checkSpelling()
         var identity = try members.identity()
         guard members.unknownBody(catalogue) == nil else { return try compose(object, as: identity) }
@@ -35,6 +38,33 @@ package final class PacketComposer {
         let composed = try compose(object, as: identity)
         try members.checkAgreement(of: identity, with: catalogue)
         return composed
+    }
+
+    /// Returns the name of a number or text that is not the same in the object and in its bytes.
+    private func editedMember(of object: JSONValue, _ damaged: Composed) -> String? {
+        let bytes = damaged.bytes.span.bytes
+        guard object["bytes"] != nil, let header = try? PacketHeader(datagram: bytes, framing: damaged.framing) else {
+            return nil
+        }
+        var (interpreter, description) = (Interpreter(release: nil, showing: catalogue), PacketDescription())
+        interpreter.interpret(bytes, header, from: damaged.origin.source.address, listsFields: true, into: &description)
+        let line = OutputBuffer(descriptor: -1, flushThreshold: 1024)
+        PacketJSON(line).packet(bytes, header, description, at: 0)
+        // A reader that knew the release may have chosen another layout, with other fields.
+        guard let shown = try? JSONParser.parse(Array(line.string.utf8)), shown["layout"] == object["layout"],
+            shown["error"]?["offset"] == object["error"]?["offset"]
+        else { return nil }
+        for part in ["fields", "routing"] {
+            guard case .object(let members)? = shown[part] else { continue }
+            for (name, value) in members {
+                switch (value, object[part]?[name]) {
+                case (.number(let own), .number(let given)?) where Double(own) != Double(given): return name
+                case (.string(let own), .string(let given)?) where own != given: return name
+                default: continue
+                }
+            }
+        }
+        return nil
     }
 
     /// Returns the version for an object that states none. A receiver drops another one, so only one may fit its fields.

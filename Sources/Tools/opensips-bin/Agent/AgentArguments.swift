@@ -60,7 +60,8 @@ struct AgentArguments: ParsableArguments {
         settings.tokenFile = tokenFile
         do { settings = try own.settings().agent } catch  where file == nil {
             // The agent runs on with its former settings, and is needed most after a mistake.
-            if !isQuiet { Terminal.complain("warning: \(error); the agent would not start with this file") }
+            let isPrivate = path.map { access($0, R_OK) != 0 && errno == EACCES } == true
+            if !isQuiet, !isPrivate { Terminal.complain("warning: \(error); the agent would not start with this file") }
         }
         let configured = settings.http ?? AgentSettings.defaultHTTP
         var address = http ?? configured

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAnalysis
 import BINCapture
 import BINFormats
 import BINMessages
@@ -144,6 +145,9 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             }
         }
         sink.finish()
+        if sink.isFruitless, let key = sink.filter.unorderedKey {
+            throw CommandFailure("the filter cannot compare '\(key)', whose values are texts: use =, != or ~")
+        }
         if sink.isFruitless { Terminal.complain("none of \(sink.packets) packets passes the filter") }
         if verify { Terminal.complain("\(sink.packets) packets verified, \(sink.failures) not reproduced") }
         if !isReadable { throw ExitCode(1) }

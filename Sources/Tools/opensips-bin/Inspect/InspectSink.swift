@@ -26,7 +26,7 @@ struct InspectSink: PacketSink {
 
     private let output: OutputBuffer
     private let style: Style
-    private let filter: PacketFilter
+    let filter: PacketFilter
     private let verifier: Verifier?
     private let flushesEachPacket: Bool
     private var description = PacketDescription()
