@@ -139,6 +139,9 @@ def leaves_of(members, message):
     """Returns all fields of a JSON object as (name, value), including those of nested objects."""
     leaves = []
     for name, value in members:
+        # A large integer also comes as a text, which is no field of the packet.
+        if name.endswith("Text") and value == str(members.get(name[:-4])):
+            continue
         if isinstance(value, Pairs) and (value.get("hex") is not None or value.get("family") is not None):
             leaves.append((name, value))
         elif isinstance(value, Pairs) and name == "kv":

@@ -43,7 +43,7 @@ final class PacketDecoder: Sendable {
             var description = PacketDescription()
             state.interpreter.interpret(bytes, header, from: .unspecified, into: &description)
             if let failure = description.failure { throw failure }
-            PacketJSON(output).packet(bytes, header, description, at: 0)
+            PacketJSON(output, protectsLargeIntegers: false).packet(bytes, header, description, at: 0)
             return Batch(output, count: 1)
         }
     }
@@ -61,7 +61,8 @@ final class PacketDecoder: Sendable {
                     // The splitter has passed a packet that lay in one chunk, but not yet one that it joined.
                     let offset =
                         state.splitter.packetOffset - UInt64(frame.chunkOffset == nil ? 0 : frame.header.length)
-                    PacketJSON(output).packet(packet.span.bytes, frame.header, description, at: offset)
+                    PacketJSON(output, protectsLargeIntegers: false).packet(
+                        packet.span.bytes, frame.header, description, at: offset)
                     count += 1
                 }
             } catch {

@@ -35,7 +35,7 @@ struct RecordSink: PacketSink {
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         guard let selection else {
-            PacketJSON(output).packet(bytes, header, description, from: origin)
+            PacketJSON(output, protectsLargeIntegers: false).packet(bytes, header, description, from: origin)
             return count += 1
         }
         if description.hasFailure {

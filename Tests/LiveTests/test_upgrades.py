@@ -154,7 +154,8 @@ def publish(cluster):
     contact = {"aor": cluster.user(), "contact": "sip:a@192.0.2.1", "lifetime": 600}
     target = f"http://{address(1)}:5580/v1/published"
     # An agent of 1.0.0 has made no token, and needs none.
-    tokens = {"Authorization": f"Bearer {file.read_text().strip()}" for file in cluster.directory.glob("state1/*.token")}
+    token = next(cluster.directory.glob("state1/*.token"), None)
+    tokens = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
     fetch(urllib.request.Request(target, json.dumps(contact).encode(), tokens, method="PUT"), timeout=30)
     expect_everywhere(cluster, {contact["aor"]})
 

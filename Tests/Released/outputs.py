@@ -179,7 +179,8 @@ def gossip():
 def failover():
     port, plan = free_port(), bench.folder / "failover.yaml"
     plan.write_text(re.sub("25560|5555|8888", lambda _: str(free_port()), plan.read_text()))
-    output = bench.start(f"failover --plan {plan} --id 3 --witness --memory . --json --http {port} --token-file {bench.token}")
+    witness = f"failover --plan {plan} --id 3 --witness --memory . --json"
+    output = bench.start(f"{witness} --http {port} --token-file {bench.token}")
     routes("failover", port, "/failover /metrics /members /owners /state")
     health("failover", port)
     command("failover status", f"--http {port}")

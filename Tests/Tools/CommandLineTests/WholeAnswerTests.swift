@@ -57,6 +57,8 @@ import Testing
         #expect(try await converted(line.replacing(/,"contactIdText":"\d+"/, with: "")).bytes == packet)
         let edited = try await converted(line.replacing(number, with: #""contactId":7"#)).bytes
         #expect(try await lines(of: edited).contains(#""contactId":7,"callid""#))
+        let next = #""contactId":4611686018427387908"#
+        #expect(try await lines(of: converted(line.replacing(number, with: next)).bytes).contains(next))
     }
 
     @Test(arguments: [Array("usrloc-contact-repl".utf8), [0x61, 0xFF]])

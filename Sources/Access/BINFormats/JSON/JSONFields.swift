@@ -24,8 +24,13 @@ package struct JSONFields: FieldSource {
         return Int128(digits).map { $0.magnitude >= 1 << 53 } == true ? digits : nil
     }
 
+    /// Returns whether a large number is written as tools write a `Double`: exactly, with an exponent, or filled with zeros.
     private static func mayBeRounded(_ digits: String) -> Bool {
-        digits.utf8.count > 15 || digits.utf8.contains { $0 | 0x20 == UInt8(ascii: "e") }
+        guard let whole = Int128(digits) else { return true }
+        guard whole.magnitude >= 1 << 53 else { return false }
+        let filling = digits.drop { $0 == "-" }.dropFirst(whole.magnitude < 100_000_000_000_000_000 ? 16 : 17)
+        let isFilled = !filling.isEmpty && filling.allSatisfy { $0 == "0" }
+        return isFilled || Double(exactly: whole) != nil
     }
 
     /// Returns the value of a field, and notes what to say if it does not fit.
@@ -45,7 +50,7 @@ package struct JSONFields: FieldSource {
             // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
             value = .number(digits)
         } else if case .number(let digits) = value, Self.mayBeRounded(digits), let exact = exactDigits(name) {
-            // A tool may have rounded the number. One that differs by more was edited.
+            // Any other number than the rounded one was edited.
             if Double(digits) == Double(exact) { value = .number(exact) }
         }
         if let names = meaning.flagNames, let array = value.array {

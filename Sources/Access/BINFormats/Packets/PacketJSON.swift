@@ -8,11 +8,12 @@ package struct PacketJSON {
     private let json: JSONWriter
     private let fields: FieldJSON
 
-    package init(_ output: OutputBuffer) {
+    /// - Parameter protectsLargeIntegers: whether the lines are for tools that may round such integers.
+    package init(_ output: OutputBuffer, protectsLargeIntegers: Bool = true) {
         self.output = output
         json = JSONWriter(output: output)
         var fields = FieldJSON(output)
-        fields.protectsLargeIntegers = true
+        fields.protectsLargeIntegers = protectsLargeIntegers
         self.fields = fields
     }
 
