@@ -344,7 +344,7 @@ def test_a_missed_takeover_is_told_again(cluster):
     assert second.has_tag() and released == ["vip"], repairs(1)
 
 
-def test_gateways_follow_the_node_that_probes(cluster):
+def test_a_backup_gets_switched_gateways_but_no_failed_probe(cluster):
     names = ("dispatcher", "load_balancer", "drouting")
     file = cluster.servers[0].create_database(cluster.file(), names, """
         INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101'), (1, 'sip:127.0.34.102');
@@ -372,7 +372,8 @@ def test_gateways_follow_the_node_that_probes(cluster):
             first.ask("dr_carrier_status", carrier_id="c", status=is_on)
             changed = sum(old != new for old, new in zip(before, states(first), strict=True))
             assert changed == (0 if is_on else 5), states(first)
-            wait("server 2 follows", lambda: states(second) == states(first), 10)
+            expected = [old if new == "Probing" else new for old, new in zip(before, states(first), strict=True)]
+            wait("server 2 follows", lambda expected=expected: states(second) == expected, 10)
 
 
 def test_a_large_server_completes_its_sync(cluster):

@@ -145,9 +145,9 @@
         @Test func `an agent without a token makes one`() async throws {
             defer { server.stop() }
             try write("agent:\n  http: \(port)\n  row: none\n")
-            let agent = try RunningTool(["agent", "--state", server.folder], environment: environment)
+            let agent = try RunningTool(["agent", "--state", server.folder + "/new"], environment: environment)
             try #require(await happens { (try? await run("status"))?.output.contains("seen from node 1") == true })
-            let name = "agent-\(port).token"
+            let name = "new/agent-\(port).token"
             let mode = try FileManager.default.attributesOfItem(atPath: "\(server.folder)/\(name)")[.posixPermissions]
             #expect(mode as? Int == 0o600)
             let order = "/v1/planned/silence/node-down?reason=work&seconds=60"

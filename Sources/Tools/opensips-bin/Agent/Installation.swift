@@ -23,7 +23,7 @@ enum Installation {
         let file = WholeFile("\(folder ?? "\(states ?? "/var/lib")/opensips-bin")/agent-\(port).token")
         if let former = try? ownToken(in: file.path) { return (former, file.path) }
         let value = newSecret(bytes: 16)
-        if folder == nil { file.createFolders() }
+        file.createFolders()
         do {
             try file.remove()
             try file.replace(with: Array("\(value)\n".utf8), mode: 0o600)
