@@ -7,7 +7,7 @@ import LibC
 package struct ControlSocket: Hashable, Sendable, CustomStringConvertible {
     package let path: String
 
-    /// These names are in the abstract namespace of Linux, which the same processes share that share the ports.
+    /// The names are abstract, so they belong to the network namespace, as the ports do.
     private static let prefix = "opensips-bin/http/"
 
     /// The socket of the service with an HTTP address.

@@ -9,7 +9,7 @@ extension Provisioning {
         if command.contains(/:\/\/\S*@|\s(-u|--user)[\s=]*\S+:[^\s$]|(?i:(bearer|basic)\s+[^\s$])/) {
             return "the password in 'notify'"
         }
-        // Whoever knows the path of a webhook can post to it.
+        // The path of a webhook works as its password.
         return command.contains(/https?:\/\/(?!127\.|localhost\b)[^\s\/]+\/\S/) ? "the URL in 'notify'" : nil
     }
 }

@@ -35,7 +35,7 @@
         /// The certificate of this node, followed by its chain. Listeners need one.
         public var certificateChain: PEM?
         public var privateKey: PEM?
-        /// The trusted root certificates. Clients take those of the system for nil. A listener that checks a chain needs its own.
+        /// The trusted root certificates. If nil, a client uses the system's roots, and a listener needs pins or no verification.
         public var trustRoots: PEM?
         public var verification: Verification
 

@@ -116,7 +116,7 @@ public struct PacketFilter: Sendable {
     private var expressions: [Expression] = []
     private let doubt = Doubt()
 
-    /// A key that the filter has had to order, although its field had a text that is no number.
+    /// The latest key for which a comparison such as `>` met a text instead of a number.
     package var unorderedKey: String? { doubt.key.withLock { $0 } }
 
     /// Whether the filter has no terms, so that every packet passes.

@@ -40,7 +40,7 @@ package struct HTTPAccess: Sendable {
         if right <= self.right(ofTokenIn: request) ?? .health { return true }
         guard !isClosed, right <= .records else { return false }
         if caller.isCertified || right <= .metrics { return true }
-        // A proxy on this machine would lend its user to everybody.
+        // Otherwise, all clients of a local proxy would get the rights of the proxy's user.
         let isForwarded = ["forwarded", "x-forwarded-for", "x-real-ip"].contains { request.headers[$0] != nil }
         guard caller.isLocal, !isForwarded else { return false }
         if right <= .status { return true }

@@ -50,7 +50,7 @@ package struct JSONFields: FieldSource {
             // Many tools quote an integer of 64 bits, and the name of a member always has quotes.
             value = .number(digits)
         } else if case .number(let digits) = value, Self.mayBeRounded(digits), let exact = exactDigits(name) {
-            // Any other number than the rounded one was edited.
+            // A number that differs from the rounded text was edited, and replaces the text.
             if Double(digits) == Double(exact) { value = .number(exact) }
         }
         if let names = meaning.flagNames, let array = value.array {

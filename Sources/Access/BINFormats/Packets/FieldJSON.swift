@@ -100,8 +100,9 @@ package struct FieldJSON {
 
     private func member64(_ node: FieldNode, among nodes: [FieldNode]) {
         guard protectsLargeIntegers, node.exceedsDouble else { return digits(node) }
-        let name = "\(node.name)Text"
-        guard !nodes.contains(where: { $0.name.equals(name) }) else { return quotedDigits(node) }
+        // Only users' messages can have a field with the name of the text, so the frequent ids skip the search.
+        let isNameTaken = node.meaning != .contactID && nodes.contains { $0.name.equals("\(node.name)Text") }
+        guard !isNameTaken else { return quotedDigits(node) }
         digits(node)
         appendText(of: node)
     }

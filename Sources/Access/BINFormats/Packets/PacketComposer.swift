@@ -67,7 +67,7 @@ package final class PacketComposer {
         return nil
     }
 
-    /// Returns the version for an object that states none. A receiver drops another one, so only one may fit its fields.
+    /// Returns the only version that fits the fields of an object. Receivers drop packets with a wrong version.
     private func onlyVersion(of object: JSONValue, _ identity: PacketIdentity) throws(Failure) -> Int16 {
         let versions = catalogue.versions(for: identity)
         guard versions.count > 1 else { return versions.first ?? 1 }

@@ -5,12 +5,10 @@
 package struct RelayedChanges: Sendable {
     private var isCurrent = false
     private var missing: [ClusterRecord.ID: ClusterRecord] = [:]
+    /// Set after the follower has refused a record. The copy then stays stale.
     private var loss: ClusterGap?
 
     package init() {}
-
-    /// Whether the follower has refused a record, so that only a new stream can make it current.
-    package var hasLoss: Bool { loss != nil }
 
     /// - Parameter wasFound: whether the other copy has found the change by reading the state.
     package mutating func pass(_ change: ClusterChange, wasFound: Bool, to follower: inout Follower) {
@@ -27,8 +25,9 @@ package struct RelayedChanges: Sendable {
         case .added(let record), .updated(let record), .removed(let record), .expired(let record):
             if !missing.isEmpty { missing[record.id] = nil }
             guard let reason = follower.receive(change) else { return }
-            loss = ClusterGap("a \(record.kind) is lost: \(reason)")
-            follower.note(loss ?? ClusterGap(reason))
+            let gap = ClusterGap("a \(record.kind) is lost: \(reason)")
+            loss = gap
+            follower.note(gap)
         }
     }
 }

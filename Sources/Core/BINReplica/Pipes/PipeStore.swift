@@ -174,7 +174,7 @@ public struct PipeStore: Sendable {
         if before == nil { changes.ignore(subject, .limit(.peers)) } else { changes.append(subject, .updated) }
     }
 
-    /// Takes all counts of a record of another store, or removes the pipe. Returns false if there is no room.
+    /// Replaces a pipe with `record`, or removes the pipe unless `isPresent`. Returns false if the store is full.
     mutating func set(_ record: PipeRecord, isPresent: Bool, at now: ReplicaTime) -> Bool {
         if let known = pipes.index(of: record.name) { pipes.remove(at: known) }
         guard isPresent else { return true }

@@ -191,7 +191,7 @@ public struct ProfileStore: Sendable {
         return known == nil ? .inserted : before == record.counter ? nil : .updated
     }
 
-    /// Takes all counts of a record of another store, or removes them. Returns false if there is no room.
+    /// Replaces a counter with `record`, or removes the counter unless `isPresent`. Returns false if the store is full.
     mutating func set(_ record: ProfileRecord, isPresent: Bool, at now: ReplicaTime) -> Bool {
         let (name, value) = (record.profile, record.value ?? "")
         guard let index = profiles.index(of: name) ?? (try? add(name, hasValues: record.value != nil)) else {

@@ -21,8 +21,8 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether ``matchingMode`` is unknown. The replica then expects that each sender has had the same contacts, so that
     /// an insert means a new contact, and an update a stored one.
     package var infersMatching = false
-    /// If ``matchingMode`` is only the usual one: how many further reads are to check a contact that it has replaced.
-    /// Nil if it is no guess.
+    /// The number of further reads that may verify a guessed ``matchingMode``, each after a contact was replaced.
+    /// Nil if the mode is known.
     var matchingChecks: Int?
     /// The contact tables of the node; nil to accept all tables.
     public var domains: [String]?

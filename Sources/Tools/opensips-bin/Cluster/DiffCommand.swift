@@ -21,7 +21,7 @@ struct DiffCommand: Joining {
             Contacts are the same if AoR, contact URI and Call-ID are equal. Those that differ are read again, and left out if \
             they changed meanwhile or have expired. What each node sets itself is not compared: sock, lastModified, the flag \
             memoryOnly, and contactId before 2.4.3 and from 3.4.10, 3.5.3 and 3.6 on. With --mi or agents, kv is not compared, and expires \
-            may differ by three seconds. Of calls, it is only compared which nodes have them.
+            may differ by three seconds. A call differs only if a node lacks it.
 
             Exit status: 0 no difference, 1 a node could not be asked, 2 wrong usage, 3 differences were printed.
             """)
