@@ -23,7 +23,6 @@
 
         private func contact(_ release: Release, _ strategy: Filler.Strategy = .full) throws -> Contact {
             var (insert, filler) = (ContactInsert(), Filler(strategy, seed: 7))
-            filler.packetVersion = ReplicationLayouts(release).contactVersion
             try insert.fields(&filler, in: try #require(ReplicationLayouts(release).contact))
             insert.record.match = ContactMatch()
             var contact = Contact(insert.record, filler.arena, hasID: true, isPlain: false)
@@ -41,7 +40,6 @@
             var (state, filler) = (
                 DialogState(), Filler(.full, choices: ["vars": .text(Array("a#1#text|b#2#-5|".utf8))])
             )
-            filler.packetVersion = ReplicationLayouts(Self.latest).dialogVersion
             try state.fields(&filler, in: try #require(DialogLayout.allCases.last))
             state.state = Dialog.Stage.acknowledged.rawValue
             let callID = Array(filler.arena.bytes[state.callID.range])

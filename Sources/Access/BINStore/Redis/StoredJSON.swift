@@ -11,23 +11,16 @@
                 return nil
             }
             // Branch flags (`cflags`) are a number up to OpenSIPS 3.5, and a list of names since 3.6.
-            let releases = ReplicationLayouts.releases(storingFlagBits: object["cflags"]?.integer != nil)
-            func read(as release: Release) -> Contact? {
-                let packet = storedPacket(
-                    CapabilityName.contacts, type: 3, version: ReplicationLayouts(release).contactVersion,
-                    fields + [("matchMode", .number("-1"))])
-                var consumer = ReplicationConsumer(release: release)
-                consumer.keepsAllBytes = true
-                guard let bytes = try? composer.compose(packet).bytes,
-                    let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
-                    case .contactInserted(let contact)? = try? consumer.events(of: bytes.span.bytes, header).first?
-                        .change
-                else { return nil }
-                return contact
-            }
-            var found: Contact?
-            for release in releases where found == nil { found = read(as: release) }
-            guard let contact = found else { return nil }
+            let isOld = object["cflags"]?.integer != nil
+            let layout = ReplicationLayouts.contact(withFlagBits: isOld)
+            let packet = storedPacket(
+                CapabilityName.contacts, type: 3, version: layout.version, fields + [("matchMode", .number("-1"))])
+            var consumer = ReplicationConsumer(release: ReplicationLayouts.release(withFlagBits: isOld))
+            consumer.keepsAllBytes = true
+            guard let bytes = try? composer.compose(packet).bytes,
+                let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
+                case .contactInserted(let contact)? = try? consumer.events(of: bytes.span.bytes, header).first?.change
+            else { return nil }
             self = contact
         }
     }

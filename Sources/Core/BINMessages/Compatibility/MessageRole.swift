@@ -15,16 +15,13 @@ extension Message {
     /// several.
     static func role(in release: Release) -> MessageRole? {
         guard let layout = Layout.allCases.first(where: { releases(in: $0).contains(release) }),
-            let identity = identity(in: layout, of: release)
+            let identity = identity(in: layout)
         else { return nil }
         return MessageRole(
-            message: name.description, identity: identity,
-            fields: Recorder.fields(of: Self.self, in: layout, version: identity.version ?? 0),
+            message: name.description, identity: identity, fields: Recorder.fields(of: Self.self, in: layout),
             declaration: ObjectIdentifier(Self.self),
             reading: { version in
-                reading(version: version, in: layout, of: release).map {
-                    Recorder.fields(of: Self.self, in: $0, version: version ?? 0)
-                }
+                reading(version: version, in: layout).map { Recorder.fields(of: Self.self, in: $0) }
             })
     }
 }

@@ -5,10 +5,6 @@ public import BINWire
 /// A message declares its fields once, by calling one function of the visitor per field (``FieldGroup``). Messages call
 /// the functions that take name, meaning and note. Visitors implement those that take a ``FieldLabel``.
 public protocol FieldVisitor: ~Copyable, ~Escapable {
-    /// The version in the header of the packet, or the data version of a sync; 0 if it is not known. It tells apart the layouts that
-    /// came after the last case of a layout's enum.
-    var packetVersion: Int16 { get }
-
     /// Visits a 32-bit integer.
     mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError)
 
@@ -93,8 +89,6 @@ public struct FieldLabel: Sendable {
 }
 
 extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
-    public var packetVersion: Int16 { 0 }
-
     @inline(__always)
     public mutating func begin(_ condition: FieldCondition, on field: StaticString, value: Int32) -> Bool {
         condition.holds(for: value)

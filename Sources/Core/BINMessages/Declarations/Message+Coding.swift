@@ -11,13 +11,6 @@ extension Message {
     ///   - layout: the layout of the sender's release.
     /// - Throws: ``BINWire/WireError``, also if bytes are left after the last field. After an error, the field values
     ///   are undefined.
-    @inlinable
-    public mutating func decode(_ bytes: RawSpan, range: Range<Int>, in layout: Layout) throws(WireError) {
-        try decode(bytes, range: range, in: layout, version: 0)
-    }
-
-    /// Decodes a body, including the fields of the ``LayoutRevision`` with this version.
-    @usableFromInline
     @specialized(where Self == ContactInsert)
     @specialized(where Self == ContactUpdate)
     @specialized(where Self == ContactDelete)
@@ -34,22 +27,20 @@ extension Message {
     @specialized(where Self == DialogSyncChunk)
     @specialized(where Self == Ping)
     @specialized(where Self == Pong)
-    package mutating func decode(_ bytes: RawSpan, range: Range<Int>, in layout: Layout, version: Int16)
-        throws(WireError)
-    {
-        try decodeBody(bytes, range: range, in: layout, version: version)
+    public mutating func decode(_ bytes: RawSpan, range: Range<Int>, in layout: Layout) throws(WireError) {
+        try decodeBody(bytes, range: range, in: layout)
     }
 
     /// Implements `decode`, inlined into its specialized variants.
     @inline(__always)
-    mutating func decodeBody(_ bytes: RawSpan, range: Range<Int>, in layout: Layout, version: Int16) throws(WireError) {
+    mutating func decodeBody(_ bytes: RawSpan, range: Range<Int>, in layout: Layout) throws(WireError) {
         // Both branches do the same. The constant framing in the first one saves bounds checks.
         if layout.framing == .v2_3, let cursor = FieldCursor(bytes, bodyBeforeTrailer: range) {
-            var decoder = Decoder(cursor, version: version)
+            var decoder = Decoder(cursor)
             try fields(&decoder, in: layout)
             try decoder.finish()
         } else {
-            var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing), version: version)
+            var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing))
             try fields(&decoder, in: layout)
             try decoder.finish()
         }
@@ -81,11 +72,10 @@ extension Message {
     @specialized(where Self == Ping)
     @specialized(where Self == Pong)
     static func describe(
-        _ bytes: RawSpan, _ range: Range<Int>, in layout: Layout, version: Int16, appendingTo nodes: inout [FieldNode]
+        _ bytes: RawSpan, _ range: Range<Int>, in layout: Layout, appendingTo nodes: inout [FieldNode]
     ) -> MessageCandidate.DescribedPart {
         var message = Self()
         var describer = Describer(FieldCursor(bytes, range: range, framing: layout.framing), appendingTo: nodes)
-        describer.packetVersion = version
         nodes = []
         var part = MessageCandidate.DescribedPart(end: 0)
         do throws(WireError) {
@@ -105,15 +95,6 @@ extension Message {
     ///   - layout: the layout of the receiver's release.
     ///   - writer: a packet that was begun with the framing of `layout`.
     /// - Throws: ``BINWire/WireError`` if the body does not fit or a text lies outside of `source`.
-    @inlinable
-    public mutating func encode(
-        from source: RawSpan, in layout: Layout, into writer: inout PacketWriter
-    ) throws(WireError) {
-        try encode(from: source, in: layout, version: 0, into: &writer)
-    }
-
-    /// Appends a body, including the fields of the ``LayoutRevision`` with this version.
-    @usableFromInline
     @specialized(where Self == ContactInsert)
     @specialized(where Self == ContactUpdate)
     @specialized(where Self == ContactDelete)
@@ -128,10 +109,10 @@ extension Message {
     @specialized(where Self == DialogValue)
     @specialized(where Self == Ping)
     @specialized(where Self == Pong)
-    mutating func encode(
-        from source: RawSpan, in layout: Layout, version: Int16, into writer: inout PacketWriter
+    public mutating func encode(
+        from source: RawSpan, in layout: Layout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: source, in: layout, version: version, into: &writer)
+        try encodeBody(from: source, in: layout, into: &writer)
     }
 }
 
@@ -139,10 +120,9 @@ extension FieldGroup {
     /// Implements `encode`, inlined into its specialized variants.
     @inline(__always)
     mutating func encodeBody(
-        from source: RawSpan, in layout: Layout, version: Int16, into writer: inout PacketWriter
+        from source: RawSpan, in layout: Layout, into writer: inout PacketWriter
     ) throws(WireError) {
         var encoder = Encoder(source: source, writer: writer)
-        encoder.packetVersion = version
         do throws(WireError) {
             try fields(&encoder, in: layout)
         } catch {

@@ -75,7 +75,7 @@ public struct Catalogue: Sendable {
 
     private mutating func add<M: Message>(_ message: M.Type, _ kind: MessageKind) {
         for layout in M.Layout.allCases {
-            for candidate in MessageCandidate.all(of: M.self, kind, in: layout, LayoutRevision.all) { add(candidate) }
+            if let candidate = MessageCandidate(M.self, kind, in: layout) { add(candidate) }
         }
     }
 

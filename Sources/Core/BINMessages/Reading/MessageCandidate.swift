@@ -40,29 +40,16 @@ public final class MessageCandidate: Sendable {
     /// Appends a message with generated values to the packet that the writer has begun.
     package let fill: @Sendable (inout Filler, inout PacketWriter) throws(WireError) -> Void
 
-    /// Returns the candidates for one layout of a message and for its revisions; none if the layout does not have the message.
-    static func all<M: Message>(
-        of message: M.Type, _ kind: MessageKind, in layout: M.Layout, _ revisions: [LayoutRevision]
-    ) -> [MessageCandidate] {
-        guard let base = M.identity(in: layout) else { return [] }
-        return revisions.divide(M.releases(in: layout), of: base.capability).map { revision, releases in
-            var identity = base
-            if let revision { identity.version = revision.version }
-            let fields = Recorder.fields(of: M.self, in: layout, version: identity.version ?? 0)
-            return MessageCandidate(
-                message, kind, in: layout, M.name, identity, fields,
-                senders: (revision?.name ?? M.layoutName(in: layout), releases))
-        }
+    /// Creates a candidate for one layout of a message; nil if the layout does not have the message.
+    convenience init?<M: Message>(_ message: M.Type, _ kind: MessageKind, in layout: M.Layout) {
+        guard let identity = M.identity(in: layout) else { return nil }
+        self.init(message, kind, in: layout, M.name, identity, Recorder.fields(of: M.self, in: layout))
     }
 
-    /// - Parameter senders: the name and the releases of the layout, unless they are those that the message declares.
     init<M: Message>(
         _ message: M.Type, _ kind: MessageKind, in layout: M.Layout, _ name: StaticString, _ identity: MessageIdentity,
-        _ fields: [FieldDeclaration], senders: (name: String, releases: ReleaseSet)? = nil,
-        cases: [UInt16: [Int64: String]] = [:], later: MessageCandidate? = nil
+        _ fields: [FieldDeclaration], cases: [UInt16: [Int64: String]] = [:], later: MessageCandidate? = nil
     ) {
-        let senders = senders ?? (M.layoutName(in: layout), M.releases(in: layout))
-        let version = identity.version ?? 0
         self.cases = cases
         self.later = later
         self.name = name
@@ -70,25 +57,21 @@ public final class MessageCandidate: Sendable {
         self.kind = kind
         self.identity = identity
         self.framing = layout.framing
-        self.releases = senders.releases
+        self.releases = M.releases(in: layout)
         self.senderReleases = releases.isEmpty ? .all : releases
-        self.layouts = [senders]
+        self.layouts = [(M.layoutName(in: layout), releases)]
         self.fields = fields
         self.check = { bytes, range in
-            var message = M()
-            guard (try? message.decode(bytes, range: range, in: layout, version: version)) != nil else { return .fails }
+            guard let message = try? M(decoding: bytes, range: range, in: layout) else { return .fails }
             return message.isPlausible(in: layout, source: bytes) ? .fits : .fitsByLength
         }
-        self.end = { bytes, range throws(WireError) in try M.end(in: bytes, range: range, layout, version: version) }
-        self.describe = { bytes, range, nodes in
-            M.describe(bytes, range, in: layout, version: version, appendingTo: &nodes)
-        }
+        self.end = { bytes, range throws(WireError) in try M.end(in: bytes, range: range, layout) }
+        self.describe = { bytes, range, nodes in M.describe(bytes, range, in: layout, appendingTo: &nodes) }
         self.compose = { source, writer throws(CompositionFailure) in
             var absent: Set<Int> = []
             while true {
                 var message = M()
                 var composer = Composer(source, absentRemainders: absent, cases: cases)
-                composer.packetVersion = version
                 do throws(WireError) {
                     try message.fields(&composer, in: layout)
                 } catch {
@@ -97,7 +80,7 @@ public final class MessageCandidate: Sendable {
                 }
                 if let name = composer.finish() { throw CompositionFailure.noField(name) }
                 do throws(WireError) {
-                    try message.encode(from: composer.arena, in: layout, version: version, into: &writer)
+                    try message.encode(from: composer.arena, in: layout, into: &writer)
                 } catch {
                     throw CompositionFailure.wire(error)
                 }
@@ -105,15 +88,13 @@ public final class MessageCandidate: Sendable {
             }
         }
         self.reencode = { bytes, range, writer throws(WireError) in
-            var message = M()
-            try message.decode(bytes, range: range, in: layout, version: version)
-            try message.encode(from: bytes, in: layout, version: version, into: &writer)
+            var message = try M(decoding: bytes, range: range, in: layout)
+            try message.encode(from: bytes, in: layout, into: &writer)
         }
         self.fill = { filler, writer throws(WireError) in
             var message = M()
-            filler.packetVersion = version
             try message.fields(&filler, in: layout)
-            try message.encode(from: filler.arena, in: layout, version: version, into: &writer)
+            try message.encode(from: filler.arena, in: layout, into: &writer)
         }
     }
 

@@ -102,7 +102,6 @@ extension Message {
     /// - Throws: ``BINWire/WireError``, also if bytes of the body are left after the last field.
     @inlinable
     public init(decoding packet: borrowing OpenedPacket, in layout: Layout) throws(WireError) {
-        self.init()
-        try decode(packet.bytes, range: packet.body, in: layout, version: packet.header.version)
+        try self.init(decoding: packet.bytes, range: packet.body, in: layout)
     }
 }

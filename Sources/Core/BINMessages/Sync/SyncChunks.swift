@@ -54,7 +54,7 @@ public struct SyncChunks: Sendable {
         of sync: SyncPacket, in layout: ClustererLayout, _ bytes: RawSpan, holding message: M.Type, in content: M.Layout
     ) {
         self.init(bytes, range: sync.chunks.range, isSized: layout.syncVersion >= 2) { rest throws(WireError) in
-            try M.end(in: bytes, range: rest, content, version: 0)
+            try M.end(in: bytes, range: rest, content)
         }
     }
 
@@ -68,9 +68,9 @@ public struct SyncChunks: Sendable {
 
 extension Message {
     /// Returns the end of the message that begins at the start of `range`.
-    static func end(in bytes: RawSpan, range: Range<Int>, _ layout: Layout, version: Int16) throws(WireError) -> Int {
+    static func end(in bytes: RawSpan, range: Range<Int>, _ layout: Layout) throws(WireError) -> Int {
         var message = Self()
-        var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing), version: version)
+        var decoder = Decoder(FieldCursor(bytes, range: range, framing: layout.framing))
         try message.fields(&decoder, in: layout)
         return decoder.offset
     }

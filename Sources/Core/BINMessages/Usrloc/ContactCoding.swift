@@ -7,19 +7,13 @@ extension ContactInsert {
     public mutating func decode(
         _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout
     ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout, version: 0)
-    }
-
-    package mutating func decode(
-        _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout, version: Int16
-    ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout, version: version)
+        try decodeBody(bytes, range: range, in: layout)
     }
 
     public mutating func encode(
         from source: RawSpan, in layout: ContactLayout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: source, in: layout, version: 0, into: &writer)
+        try encodeBody(from: source, in: layout, into: &writer)
     }
 }
 
@@ -27,18 +21,12 @@ extension ContactUpdate {
     public mutating func decode(
         _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout
     ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout, version: 0)
-    }
-
-    package mutating func decode(
-        _ bytes: RawSpan, range: Range<Int>, in layout: ContactLayout, version: Int16
-    ) throws(WireError) {
-        try decodeBody(bytes, range: range, in: layout, version: version)
+        try decodeBody(bytes, range: range, in: layout)
     }
 
     public mutating func encode(
         from source: RawSpan, in layout: ContactLayout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: source, in: layout, version: 0, into: &writer)
+        try encodeBody(from: source, in: layout, into: &writer)
     }
 }

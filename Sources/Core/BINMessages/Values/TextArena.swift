@@ -133,8 +133,8 @@ extension FieldGroup {
     /// Appends the fields of this group to the packet in `writer`. `arena` contains their texts.
     @inline(always)
     mutating func encode(
-        from arena: borrowing TextArena, in layout: Layout, version: Int16 = 0, into writer: inout PacketWriter
+        from arena: borrowing TextArena, in layout: Layout, into writer: inout PacketWriter
     ) throws(WireError) {
-        try encodeBody(from: arena.span, in: layout, version: version, into: &writer)
+        try encodeBody(from: arena.span, in: layout, into: &writer)
     }
 }

@@ -25,7 +25,6 @@ package protocol FormSource: FieldSource {
 /// Builds a message from named values, such as those in the JSON output of the tools. The texts are in `arena`.
 public struct Composer: FieldVisitor {
     package private(set) var arena = TextArena()
-    public package(set) var packetVersion: Int16 = 0
     /// The field that had no suitable value, if composing failed.
     public private(set) var failedField: String?
     /// If ``failedField`` begins a block of optional fields at the end of the message, the number of that block.

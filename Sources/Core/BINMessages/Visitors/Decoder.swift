@@ -6,7 +6,6 @@ public import BINWire
 /// ``Describer`` over the same bytes.
 public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     var cursor: FieldCursor
-    public let packetVersion: Int16
 
     @inline(__always)
     @_lifetime(copy cursor)

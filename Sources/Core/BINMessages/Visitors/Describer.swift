@@ -5,7 +5,6 @@ public import BINWire
 /// If a field cannot be read, the list holds the fields before it, and ``failedField`` has its name.
 public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     var decoder: Decoder
-    public package(set) var packetVersion: Int16 = 0
     private var nodes: [FieldNode]
     /// The closing nodes of all open lists and groups, innermost last.
     private var open: [FieldNode] = []

@@ -4,7 +4,6 @@ public import BINWire
 public struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
     let source: RawSpan
     var writer: PacketWriter
-    public package(set) var packetVersion: Int16 = 0
 
     /// Creates an encoder that appends to the packet that `writer` has begun.
     @_lifetime(copy source)

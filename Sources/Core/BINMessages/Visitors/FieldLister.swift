@@ -3,8 +3,6 @@ package import BINWire
 /// Lists the fields of a message like a ``Describer``, but without offsets, because the message is not in a packet.
 package struct FieldLister: FieldVisitor {
     package private(set) var nodes: [FieldNode] = []
-    /// A record that is not in a packet has the fields of the latest revision.
-    package var packetVersion: Int16 { .max }
     private let source: [UInt8]
 
     /// - Parameters:

@@ -28,7 +28,6 @@ package struct Filler: FieldVisitor {
     }
 
     package private(set) var arena = TextArena()
-    package var packetVersion: Int16 = 0
 
     private let strategy: Strategy
     private let hints: FillHints

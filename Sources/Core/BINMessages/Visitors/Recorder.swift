@@ -74,16 +74,10 @@ public struct Recorder: FieldVisitor {
     /// A stack of the conditions and groups that have begun but not ended, each with the fields recorded before it.
     private var levels: [(name: String, shape: MakeShape, before: [FieldDeclaration])] = []
 
-    public let packetVersion: Int16
+    private init() {}
 
     public static func fields<Group: FieldGroup>(of group: Group.Type, in layout: Group.Layout) -> [FieldDeclaration] {
-        fields(of: group, in: layout, version: 0)
-    }
-
-    static func fields<Group: FieldGroup>(of _: Group.Type, in layout: Group.Layout, version: Int16)
-        -> [FieldDeclaration]
-    {
-        var recorder = Recorder(packetVersion: version)
+        var recorder = Recorder()
         var value = Group()
         // A recorder reads no bytes, so visiting cannot fail.
         try? value.fields(&recorder, in: layout)
@@ -130,7 +124,7 @@ public struct Recorder: FieldVisitor {
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) {
-        add(field, .records(counted: count != nil, Recorder.fields(of: Group.self, in: layout, version: packetVersion)))
+        add(field, .records(counted: count != nil, Recorder.fields(of: Group.self, in: layout)))
     }
 
     public mutating func rest(_ field: FieldLabel, _ value: inout Text) { add(field, .rest) }

@@ -277,9 +277,7 @@ package struct LocalChanges: Sendable {
 
 extension Message {
     fileprivate static func isAccepted(_ version: Int16?, by release: Release) -> Bool {
-        Layout.allCases.first { releases(in: $0).contains(release) }.map {
-            reading(version: version, in: $0, of: release) != nil
-        }
+        Layout.allCases.first { releases(in: $0).contains(release) }.map { reading(version: version, in: $0) != nil }
             ?? true
     }
 }

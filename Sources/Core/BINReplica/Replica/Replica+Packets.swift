@@ -16,7 +16,7 @@ extension Replica {
         case .contactInsert:
             let layout = try layout(ContactInsert.self, packet.version, layouts.contact, own: own.contact)
             try Replica.read { () throws(WireError) in
-                try contactInsert.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
+                try contactInsert.decode(bytes, range: packet.body, in: layout)
             }
             ContactMessage.clearAbsent(&contactInsert.record, isUpdate: false, layout)
             let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
@@ -24,7 +24,7 @@ extension Replica {
         case .contactUpdate:
             let layout = try layout(ContactUpdate.self, packet.version, layouts.contact, own: own.contact)
             try Replica.read { () throws(WireError) in
-                try contactUpdate.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
+                try contactUpdate.decode(bytes, range: packet.body, in: layout)
             }
             ContactMessage.clearAbsent(&contactUpdate.record, isUpdate: true, layout)
             let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
@@ -60,14 +60,12 @@ extension Replica {
         case .profileCounters:
             let layout = try layout(ProfileCounters.self, packet.version, layouts.profile, own: own.profile)
             try Replica.read { () throws(WireError) in
-                try profileCounters.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
+                try profileCounters.decode(bytes, range: packet.body, in: layout)
             }
             profiles.apply(profileCounters, bytes, from: sender, at: time, &changes)
         case .pipeCounters:
             let layout = try layout(PipeCounters.self, packet.version, layouts.pipe, own: own.pipe)
-            try Replica.read { () throws(WireError) in
-                try pipeCounters.decode(bytes, range: packet.body, in: layout, version: packet.header.version)
-            }
+            try Replica.read { () throws(WireError) in try pipeCounters.decode(bytes, range: packet.body, in: layout) }
             pipes.apply(pipeCounters.pipes, bytes, from: sender, hasFlags: layout.hasFlags, at: time, &changes)
         case .pipeAggregateEdge:
             let (edge, _) = try read(PipeAggregateEdge.self, packet, layouts.pipe, own: own.pipe)
@@ -133,9 +131,7 @@ extension Replica {
         for content in chunks.contents where !content.isEmpty {
             changes.message = Text(content)
             var chunk = M()
-            try Replica.read { () throws(WireError) in
-                try chunk.decode(bytes, range: content, in: layout, version: version ?? 0)
-            }
+            try Replica.read { () throws(WireError) in try chunk.decode(bytes, range: content, in: layout) }
             do throws(ReplicaChange.Reason) {
                 try body(chunk, layout, &self, &changes)
             } catch {
@@ -156,12 +152,8 @@ extension Replica {
         _ message: M.Type, _ version: Int16?, _ sender: M.Layout?, own: M.Layout?
     ) throws(ReplicaChange.Reason) -> M.Layout {
         guard let sender else { throw .notOfRelease }
-        guard let layout = M.reading(version: version, in: sender, of: messages.release) else {
-            throw .versionNotAccepted(version ?? 0)
-        }
-        if configuration.refusesOtherVersions, let own,
-            M.reading(version: version, in: own, of: configuration.release) == nil
-        {
+        guard let layout = M.reading(version: version, in: sender) else { throw .versionNotAccepted(version ?? 0) }
+        if configuration.refusesOtherVersions, let own, M.reading(version: version, in: own) == nil {
             throw .versionNotAccepted(version ?? 0)
         }
         return layout
@@ -172,9 +164,7 @@ extension Replica {
     ) throws(ReplicaChange.Reason) -> (message: M, layout: M.Layout) {
         let layout = try layout(M.self, packet.version, sender, own: own)
         var message = M()
-        try Replica.read { () throws(WireError) in
-            try message.decode(packet.bytes, range: packet.body, in: layout, version: packet.header.version)
-        }
+        try Replica.read { () throws(WireError) in try message.decode(packet.bytes, range: packet.body, in: layout) }
         return (message, layout)
     }
 

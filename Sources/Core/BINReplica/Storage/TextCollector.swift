@@ -5,8 +5,6 @@ import BINWire
 struct TextCollector: FieldVisitor, ~Copyable, ~Escapable {
     private let source: RawSpan
     private(set) var arena: [UInt8] = []
-    /// The fields of all revisions are copied.
-    var packetVersion: Int16 { .max }
 
     @_lifetime(copy source)
     init(_ source: RawSpan) { self.source = source }

@@ -23,8 +23,7 @@ package struct UpgradeProgress: Equatable, Sendable {
         remaining = releases.keys.filter { known[$0] != newest }.sorted()
         total = releases.count
         let needsTranslation = known.values.contains {
-            let (old, new) = (ReplicationLayouts($0), ReplicationLayouts(newest))
-            return (old.contact, old.contactVersion) != (new.contact, new.contactVersion)
+            ReplicationLayouts($0).contact != ReplicationLayouts(newest).contact
         }
         if needsTranslation, !isHealed {
             obstacle = "only agents with 'heal: on' translate between these releases"

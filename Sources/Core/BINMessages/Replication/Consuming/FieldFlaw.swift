@@ -36,9 +36,9 @@ extension DecodingFailure {
 
     /// Creates a failure from a ``Decoder`` error, which names no field. Reads the body again to find the field's name.
     init<M: Message>(
-        _ error: WireError, _ message: M.Type, in layout: M.Layout, _ version: Int16, _ bytes: RawSpan, body: Range<Int>
+        _ error: WireError, _ message: M.Type, in layout: M.Layout, _ bytes: RawSpan, body: Range<Int>
     ) {
-        let reading = DecodingFailure.read(message, in: layout, version, bytes, body: body)
+        let reading = DecodingFailure.read(message, in: layout, bytes, body: body)
         self.init(
             .wire(error.code), offset: Int(error.offset), capability: M.identity(in: layout)?.capability ?? "",
             message: M.name.description, layout: M.layoutName(in: layout), field: reading.failedField?.description)
@@ -46,9 +46,9 @@ extension DecodingFailure {
 
     /// Creates a failure from a refused value. Reads the body again to find the offset of the field.
     init<M: Message>(
-        _ flaw: FieldFlaw, _ message: M.Type, in layout: M.Layout, _ version: Int16, _ bytes: RawSpan, body: Range<Int>
+        _ flaw: FieldFlaw, _ message: M.Type, in layout: M.Layout, _ bytes: RawSpan, body: Range<Int>
     ) {
-        let reading = DecodingFailure.read(message, in: layout, version, bytes, body: body)
+        let reading = DecodingFailure.read(message, in: layout, bytes, body: body)
         let name = flaw.field.description
         let named = reading.nodes.filter { $0.isField && $0.name.description == name }
         let node = flaw.occurrence < named.count ? named[flaw.occurrence] : named.last
@@ -59,11 +59,10 @@ extension DecodingFailure {
     }
 
     private static func read<M: Message>(
-        _ message: M.Type, in layout: M.Layout, _ version: Int16, _ bytes: RawSpan, body: Range<Int>
+        _ message: M.Type, in layout: M.Layout, _ bytes: RawSpan, body: Range<Int>
     ) -> (nodes: [FieldNode], failedField: StaticString?) {
         var message = M()
         var describer = Describer(FieldCursor(bytes, range: body, framing: layout.framing), appendingTo: [])
-        describer.packetVersion = version
         var failedField: StaticString?
         do throws(WireError) {
             try message.fields(&describer, in: layout)

@@ -27,10 +27,10 @@ struct PacketReader: ~Escapable {
         guard let layout else { throw failure(.wrongRelease(ReleaseSet(release))) }
         guard hasOwnVersion else { throw failure(.undeclaredVersion(packet.header.version)) }
         do throws(WireError) {
-            try message.decodeBody(packet.bytes, range: packet.body, in: layout, version: packet.header.version)
+            try message.decodeBody(packet.bytes, range: packet.body, in: layout)
             return layout
         } catch {
-            throw DecodingFailure(error, M.self, in: layout, packet.header.version, packet.bytes, body: packet.body)
+            throw DecodingFailure(error, M.self, in: layout, packet.bytes, body: packet.body)
         }
     }
 
@@ -44,7 +44,7 @@ struct PacketReader: ~Escapable {
         do throws(FieldFlaw) {
             return try value(message, layout, packet.bytes)
         } catch {
-            throw DecodingFailure(error, M.self, in: layout, packet.header.version, packet.bytes, body: packet.body)
+            throw DecodingFailure(error, M.self, in: layout, packet.bytes, body: packet.body)
         }
     }
 
@@ -77,10 +77,8 @@ struct PacketReader: ~Escapable {
             return try Contact(record, hasID: hasID, in: layout, packet.bytes, exact: exact)
         } catch {
             throw isUpdate
-                ? DecodingFailure(
-                    error, ContactUpdate.self, in: layout, packet.header.version, packet.bytes, body: packet.body)
-                : DecodingFailure(
-                    error, ContactInsert.self, in: layout, packet.header.version, packet.bytes, body: packet.body)
+                ? DecodingFailure(error, ContactUpdate.self, in: layout, packet.bytes, body: packet.body)
+                : DecodingFailure(error, ContactInsert.self, in: layout, packet.bytes, body: packet.body)
         }
     }
 
@@ -115,7 +113,7 @@ struct PacketReader: ~Escapable {
         var sync = SyncPacket()
         let syncLayout = try decode(&sync, layouts.sync)
         guard let layout = layouts.contact else { throw failure(.wrongRelease(ReleaseSet(release))) }
-        if syncLayout.syncVersion >= 2, sync.dataVersion != Int32(layouts.contactVersion) {
+        if syncLayout.syncVersion >= 2, sync.dataVersion != Int32(layout.version ?? 0) {
             throw failure(
                 .undeclaredVersion(Int16(truncatingIfNeeded: sync.dataVersion)), at: Int(sync.chunks.offset) - 4)
         }
@@ -130,18 +128,16 @@ struct PacketReader: ~Escapable {
     private func read(_ content: Range<Int>, _ layout: ContactLayout) throws(DecodingFailure) -> ReplicationChange {
         var chunk = ContactSyncChunk()
         do throws(WireError) {
-            try chunk.decodeBody(packet.bytes, range: content, in: layout, version: layouts.contactVersion)
+            try chunk.decodeBody(packet.bytes, range: content, in: layout)
         } catch {
-            throw DecodingFailure(
-                error, ContactSyncChunk.self, in: layout, layouts.contactVersion, packet.bytes, body: content)
+            throw DecodingFailure(error, ContactSyncChunk.self, in: layout, packet.bytes, body: content)
         }
         do throws(FieldFlaw) {
             return chunk.kind == 0
                 ? .aorSynced(try AoRRecord(chunk.aor, in: layout, packet.bytes, exact: exact))
                 : .contactSynced(try Contact(chunk.contact, in: layout, packet.bytes, exact: exact))
         } catch {
-            throw DecodingFailure(
-                error, ContactSyncChunk.self, in: layout, layouts.contactVersion, packet.bytes, body: content)
+            throw DecodingFailure(error, ContactSyncChunk.self, in: layout, packet.bytes, body: content)
         }
     }
 }

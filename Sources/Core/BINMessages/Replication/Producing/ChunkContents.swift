@@ -22,8 +22,8 @@ public struct ChunkContents: ~Copyable, Sendable {
         self.release = release
         contactLayout = layouts.contact
         dialogLayout = layouts.dialog
-        contactVersion = layouts.contact.flatMap { ContactSyncChunk.identity(in: $0, of: release)?.version }
-        dialogVersion = layouts.dialog.flatMap { DialogSyncChunk.identity(in: $0, of: release)?.version }
+        contactVersion = layouts.contact.flatMap { ContactSyncChunk.identity(in: $0)?.version }
+        dialogVersion = layouts.dialog.flatMap { DialogSyncChunk.identity(in: $0)?.version }
         writer = PacketWriter(maximumLength: ReplicationProducer.maximumLength(release, .v2_3))
     }
 
@@ -33,7 +33,7 @@ public struct ChunkContents: ~Copyable, Sendable {
         arena.clear()
         contactChunk.kind = 0
         try contactChunk.aor.fill(record, &arena)
-        return try ChunkContents.encode(&contactChunk, from: arena, in: contactLayout, contactVersion, with: &writer)
+        return try ChunkContents.encode(&contactChunk, from: arena, in: contactLayout, with: &writer)
     }
 
     /// Returns the chunk content for a contact of the preceding AoR.
@@ -43,7 +43,7 @@ public struct ChunkContents: ~Copyable, Sendable {
         var texts = contact.texts
         contactChunk.contact.record = try ContactRecord(
             contact, in: contactLayout, release, matching: .uriAndCallID, &texts)
-        return try ChunkContents.encode(&contactChunk, from: texts, in: contactLayout, contactVersion, with: &writer)
+        return try ChunkContents.encode(&contactChunk, from: texts, in: contactLayout, with: &writer)
     }
 
     /// Returns the chunk content for a dialog. The texts of `dialog` refer to the bytes in `texts`.
@@ -56,19 +56,18 @@ public struct ChunkContents: ~Copyable, Sendable {
         arena.clear()
         _ = arena.add(texts)
         chunk.content.set(variables, profiles, for: release, &arena)
-        return try ChunkContents.encode(&chunk, from: arena, in: dialogLayout, dialogVersion, with: &writer)
+        return try ChunkContents.encode(&chunk, from: arena, in: dialogLayout, with: &writer)
     }
 
     /// Returns the encoded fields of `chunk`. A temporary packet serves as the buffer.
     private static func encode<M: Message>(
-        _ chunk: inout M, from texts: borrowing TextArena, in layout: M.Layout, _ version: Int16?,
-        with writer: inout PacketWriter
+        _ chunk: inout M, from texts: borrowing TextArena, in layout: M.Layout, with writer: inout PacketWriter
     ) throws(ProductionFailure) -> [UInt8] {
         do throws(WireError) {
             let name: [UInt8] = [UInt8(ascii: "-")]
             try unsafe writer.begin(capability: name.span.bytes, type: 0, version: 0, framing: .v2_3)
             let start = writer.offset
-            try chunk.encodeBody(from: texts.span, in: layout, version: version ?? 0, into: &writer)
+            try chunk.encodeBody(from: texts.span, in: layout, into: &writer)
             try writer.finish()
             return writer.bytes.extracting(start..<writer.offset).array
         } catch {

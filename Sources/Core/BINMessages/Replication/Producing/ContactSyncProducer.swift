@@ -35,7 +35,7 @@ public struct ContactSyncProducer: ~Copyable, Sendable {
         guard let contactLayout = layouts.contact else { throw .unknownRelease(release) }
         guard layouts.sync != nil else { throw .notInRelease("contact sync", release) }
         let packer = try SyncPacker(
-            contactLayout.capability, dataVersion: layouts.contactVersion, for: release, routing: routing,
+            contactLayout.capability, dataVersion: contactLayout.version ?? 0, for: release, routing: routing,
             packetSize: packetSize)
         contents = try ChunkContents(for: release)
         self.packer = packer

@@ -51,8 +51,7 @@ extension ReplicationProducer {
         var texts = contact.texts
         message.record = try ContactRecord(contact, in: layout, release, matching: contact.matching, &texts)
         message.record.serverID = routing.source
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.contactVersion, from: texts, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: texts, routing: routing, with: &writer)
     }
 
     /// Like ``update(_:)``, but leaves the result in ``packet`` instead of returning a new array.
@@ -63,8 +62,7 @@ extension ReplicationProducer {
         var texts = contact.texts
         message.record = try ContactRecord(contact, in: layout, release, matching: contact.matching, &texts)
         message.record.serverID = routing.source
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.contactVersion, from: texts, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: texts, routing: routing, with: &writer)
     }
 
     /// Like ``delete(_:)-(ContactKey)``, but leaves the result in ``packet`` instead of returning a new array.
@@ -87,8 +85,7 @@ extension ReplicationProducer {
             ])
         }
         message.match = try ContactMatch(key.matching, in: layout, release, &arena)
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.contactVersion, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
     }
 
     /// Like ``insert(_:)-(AoRRecord)``, but leaves the result in ``packet`` instead of returning a new array.
@@ -99,8 +96,7 @@ extension ReplicationProducer {
         arena.clear()
         try message.fill(record, &arena)
         message.serverID = routing.source
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.contactVersion, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
     }
 
     /// Like ``delete(_:)-(AddressOfRecord)``, but leaves the result in ``packet`` instead of returning a new array.
@@ -114,7 +110,6 @@ extension ReplicationProducer {
         message.domain = arena.add(aor.domain)
         message.aor = arena.add(aor.name)
         if !arena.isClean { try TextArena.check([("domain", aor.domain), ("aor", aor.name)]) }
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.contactVersion, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
     }
 }

@@ -20,8 +20,7 @@ extension ReplicationProducer {
         arena.clear()
         _ = arena.add(texts)
         message.content.set(variables, profiles, for: release, &arena)
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.dialogVersion, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
         return copyPacket()
     }
 
@@ -37,8 +36,7 @@ extension ReplicationProducer {
         message.hashID = dialog.hashID
         arena.clear()
         _ = arena.add(texts)
-        try ReplicationProducer.write(
-            &message, in: layout, version: layouts.dialogVersion, from: arena, routing: routing, with: &writer)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
         return copyPacket()
     }
 }

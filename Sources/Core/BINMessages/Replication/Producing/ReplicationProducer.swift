@@ -73,31 +73,28 @@ public struct ReplicationProducer: ~Copyable, Sendable {
     public func copyPacket() -> [UInt8] { writer.copyBytes() }
 
     /// Begins a packet. Returns which part of the packet names the nodes.
-    /// - Parameter version: the version for the receiver's release; nil for that of the layout.
     @inline(__always)
     static func begin<M: Message>(
-        _ message: M.Type, in layout: M.Layout, version: Int16? = nil, with writer: inout PacketWriter
+        _ message: M.Type, in layout: M.Layout, with writer: inout PacketWriter
     ) throws(WireError) -> RoutingKind {
         guard let identity = M.identity(in: layout), let type = identity.type else {
             throw WireError(.valueOutOfRange, at: 0)
         }
         let name = identity.capability
         unsafe try writer.begin(
-            capability: name.utf8.span.bytes, type: type, version: version ?? identity.version ?? 0,
-            framing: layout.framing)
+            capability: name.utf8.span.bytes, type: type, version: identity.version ?? 0, framing: layout.framing)
         return identity.routing
     }
 
     /// Writes a packet with one message, whose texts are in `arena`.
     @inline(__always)
     static func write<M: Message>(
-        _ message: inout M, in layout: M.Layout, version: Int16? = nil, from arena: borrowing TextArena,
-        routing: Routing,
+        _ message: inout M, in layout: M.Layout, from arena: borrowing TextArena, routing: Routing,
         with writer: inout PacketWriter
     ) throws(ProductionFailure) {
         do throws(WireError) {
-            let kind = try begin(M.self, in: layout, version: version, with: &writer)
-            try message.encode(from: arena, in: layout, version: version ?? 0, into: &writer)
+            let kind = try begin(M.self, in: layout, with: &writer)
+            try message.encode(from: arena, in: layout, into: &writer)
             try writer.finish(routing: kind == .trailer ? routing : nil)
         } catch {
             throw ProductionFailure(error, maximum: writer.maximumLength)
