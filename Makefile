@@ -23,7 +23,7 @@ ALONE := ManyConnectionsTests
 # With all their inputs, the other tests are limited too. They would otherwise use up the time limits of the short ones.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
-CLUSTER_TESTS := ClusterProtocolTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
+CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
 SECONDS := 10
 
@@ -121,7 +121,7 @@ format-check: ## fail when code is not laid out
 
 coverage: setup ## how much of BINWire, BINMessages, BINCluster and BINGossip the tests reach, and the fuzz corpus alone
 	./.ci/coverage 95 'BINWireTests|BINMessagesTests|CorpusTests'
-	./.ci/coverage 90 '$(CLUSTER_TESTS)' ClusterProtocol BINGossip
+	./.ci/coverage 90 '$(CLUSTER_TESTS)' BINCluster BINGossip
 	./Fuzz/fuzz coverage
 
 screenshots: tested-build ## make the images of the console in Guides/images; needs Chromium

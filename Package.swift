@@ -93,8 +93,7 @@ extension Target.Dependency {
 let core = [
     module("Core/BINWire", ["CZlib"], settings: wireSettings),
     module("Core/BINMessages", ["BINWire"], settings: wireSettings),
-    module("Core/ClusterProtocol", ["BINMessages"], settings: wireSettings),
-    module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
+    module("Core/BINCluster", ["BINMessages"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
     module("Core/ServerFacts", ["BINMessages"], embeds: ["parameters.txt"]),
@@ -129,18 +128,18 @@ let access = [
         ], embeds: ["Redis/put.lua", "Redis/delete.lua"]),
     module(
         "Access/BINProvisioning",
-        ["ClusterProtocol", "BINGossip", "ManagementProtocol", "BINHealing", "CYAML", .sqlite]),
+        ["BINCluster", "BINGossip", "ManagementProtocol", "BINHealing", "CYAML", .sqlite]),
 ]
 
 let library = [
-    module("Library/BINMember", ["ClusterProtocol", "BINReplica", "BINTransport"]),
+    module("Library/BINMember", ["BINCluster", "BINReplica", "BINTransport"]),
     module("Library/BINSources", ["BINMember", "BINManagement"]),
     module("Library/OpenSIPSBIN", ["BINSources"]),
     module("Library/BINToolkit", ["OpenSIPSBIN"]),
-    module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
+    module("Library/BINNode", ["BINSources", "BINGossip", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
     module(
-        "Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"],
+        "Library/BINAnalysis", ["BINCluster", "BINGossip", "BINReplica", "BINCapture", "ManagementProtocol"],
         embeds: ["Doctor/Bugs/known-bugs.txt"]),
     module("Library/BINQuestions", ["BINSources", "BINAnalysis", "AgentProtocol"]),
     .target(
@@ -151,7 +150,6 @@ let library = [
 let services = [
     module("Services/BINMirror", ["OpenSIPSBIN", "BINStore"]),
     module("Services/BINWeb", ["BINQuestions", "BINNode", "BINEtcd", "BINStore"], embeds: ["GossipPage.html"]),
-    module("Services/BINHTTP", ["BINWeb"]),
     module(
         "Services/BINServices",
         ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
@@ -188,7 +186,7 @@ let support =
 let checks = [
     tests("Core/BINWireTests", ["BINWire"]),
     tests("Core/BINMessagesTests", ["BINMessages"]),
-    tests("Core/ClusterProtocolTests", ["BINCluster", "BINCapture"]),
+    tests("Core/BINClusterTests", ["BINCluster", "BINGossip", "BINCapture"]),
     tests("Core/BINReplicaTests", ["BINReplica"]),
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
@@ -204,7 +202,7 @@ let checks = [
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/AgentProtocolTests", ["AgentProtocol"]),
     tests("Access/AgentOperationsTests", ["AgentOperations"]),
-    tests("Access/BINStoreTests", ["BINStore", "StoreVictim", "BINAnalysis", "OpenSIPSBIN"]),
+    tests("Access/BINStoreTests", ["BINStore", "StoreVictim", "BINAnalysis", "BINMirror", "StandIns"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
     tests("Library/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
     tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
@@ -217,7 +215,6 @@ let checks = [
     tests("Services/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
     tests("Services/BINWebTests", ["BINServices"]),
     tests("Services/BINMirrorTests", ["BINMirror", "StandIns"]),
-    tests("Services/DeprecatedTests", ["BINHTTP"]),
     tests("Services/TutorialTests", ["BINWeb", "BINMirror", "BINToolkit"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev", "StandIns"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
@@ -269,8 +266,6 @@ let package = Package(
         .library(name: "BINWeb", targets: ["BINWeb"]),
         .library(name: "BINStore", targets: ["BINStore"]),
         .library(name: "BINMirror", targets: ["BINMirror"]),
-        // The former name of BINWeb.
-        .library(name: "BINHTTP", targets: ["BINHTTP"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),
         // Bindings/build turns this archive into the library for C and Python. It has no interface for Swift.
         .library(name: "_Bindings", type: .static, targets: ["Bindings"]),

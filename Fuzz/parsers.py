@@ -39,7 +39,7 @@ PARSERS = {
     "capture files": "BINCapture/PCAP BINCapture/CaptureFileReader BINCapture/ByteWindow BINCapture/HexDump",
     "IP, tunnels and TCP streams": """BINCapture/IPFragments BINCapture/InternetPacket BINCapture/LinkLayer
         BINCapture/Tunnel BINCapture/TCP BINCapture/StreamDecoders""",
-    "cluster member": "ClusterProtocol/ClusterMember ClusterProtocol/Link ClusterProtocol/SequenceRule",
+    "cluster member": "BINCluster/ClusterMember BINCluster/Link BINCluster/SequenceRule",
     "gossip messages": """BINGossip/GossipMessage BINGossip/GossipSeal BINGossip/GossipMember+Receiving
         BINGossip/GossipMember+Merging""",
     "answers of servers": """ManagementProtocol/AnswerReader ManagementProtocol/Listed ManagementProtocol/ClusterListing

@@ -3,7 +3,8 @@ import BINHealing
 import BINReplica
 import ManagementProtocol
 
-// A message is the magic, one line of JSON, and the packets of an answer (AG-4).
+// A message is the magic, one line of JSON, and the packets of an answer (AG-4). Agents of 1.0.0 need the members `inflates`,
+// `routes` and `bits` in requests.
 
 extension AgentMessage {
     private typealias Members = [(name: String, value: JSONValue)]
@@ -20,7 +21,7 @@ extension AgentMessage {
         ]
         if let cluster { head.append(("inCluster", .of(cluster))) }
         if let run { head.append(("inRun", .of(run))) }
-        if inflates { head.append(("inflates", .bool(true))) }
+        if case .askReport = content { head.append(("inflates", .bool(true))) }
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
@@ -29,7 +30,7 @@ extension AgentMessage {
         if case .snapshot(let part) = content { bytes += part }
         if case .askSite(_, _, _, let body, _) = content { bytes += body }
         if case .site(_, let body) = content { bytes += body }
-        if inflates, case .report = content, bytes.count <= Self.sizeLimit { return DeflatedMessage.deflate(bytes) }
+        if case .report = content, bytes.count <= Self.sizeLimit { return DeflatedMessage.deflate(bytes) }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty || report.examination != nil else {
             throw .tooLong
@@ -49,12 +50,12 @@ extension AgentMessage {
         case .sameLedger(let short): ("same-ledger", short.members)
         case .askReading: ("ask-reading", [])
         case .report(let report): ("report", report.members)
-        case .compare(let kind, let questions, let routes):
+        case .compare(let kind, let questions):
             (
                 "compare",
                 [
                     ("kind", .string(kind.rawValue)), ("ranges", .array(questions.map(\.json))),
-                    ("routes", .bool(routes)),
+                    ("routes", .bool(kind == .contact)),
                 ]
             )
         case .compared(let answers): ("compared", [("ranges", .array(answers.map(\.json)))])
@@ -64,7 +65,7 @@ extension AgentMessage {
                 [
                     ("kind", .string(search.kind.rawValue)), ("text", .string(search.text)),
                     ("user", .bool(search.isUser)), ("after", .of(hash: search.after)), ("limit", .of(search.limit)),
-                    ("bits", .bool(search.readsFlagBits)),
+                    ("bits", .bool(true)),
                 ]
             )
         case .found(let found):
@@ -110,7 +111,6 @@ extension AgentMessage {
         self.init(known ?? .unknown(isAnswer: object["answer"] == .bool(true)), number: number, node: node)
         cluster = object["inCluster"]?.int32
         run = object["inRun"]?.int32
-        inflates = object["inflates"] == .bool(true)
     }
 
     /// Returns nil for an unknown type or kind of records.
@@ -126,17 +126,16 @@ extension AgentMessage {
         case "report": return .report(HostReport(object))
         case "compare":
             let questions = try ranges.map(RecordDigest.Question.init)
-            return kind.map { .compare($0, questions, routes: object["routes"] == .bool(true)) }
+            return kind.map { .compare($0, questions) }
         case "compared": return .compared(try ranges.map(RecordDigest.Answer.init))
         case "search":
             guard let limit = object["limit"]?.int32.map(Int.init), RecordSearch.limits.contains(limit) else {
                 throw .malformed
             }
             guard let kind else { return nil }
-            var search = RecordSearch(
+            let search = RecordSearch(
                 kind, text: object.text(of: "text"), isUser: object["user"] == .bool(true),
                 after: object["after"]?.hash, limit: limit)
-            search.readsFlagBits = object["bits"] == .bool(true)
             return .search(search)
         case "found":
             var found = FoundRecords()

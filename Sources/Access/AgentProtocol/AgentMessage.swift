@@ -13,7 +13,7 @@ package struct AgentMessage: Equatable, Sendable {
         case report(HostReport)
         /// The answer to a caller who has the latest report.
         case sameReport
-        case compare(ClusterRecord.Kind, [RecordDigest.Question], routes: Bool = false)
+        case compare(ClusterRecord.Kind, [RecordDigest.Question])
         case compared([RecordDigest.Answer])
         case search(RecordSearch)
         case found(FoundRecords)
@@ -67,11 +67,9 @@ package struct AgentMessage: Equatable, Sendable {
     /// The node that is asked, also in the answer.
     package var node: Int32
     package var content: Content
-    /// The cluster of the gossip, and the process run of the agent that is asked (AG-25). Earlier versions send neither.
+    /// The cluster of the gossip, and the process run of the agent that is asked (AG-25). Commands send neither.
     package var cluster: Int32?
     package var run: Int32?
-    /// Whether the agent that asks can read a compressed report (AG-30). Earlier versions cannot.
-    package var inflates = false
 
     package init(_ content: Content, number: Int32, node: Int32) {
         self.content = content
@@ -91,8 +89,6 @@ package struct RecordSearch: Hashable, Sendable {
     package var after: UInt64?
     /// The largest number of addresses of record or Call-IDs.
     package var limit: Int
-    /// Whether the caller can read contacts with branch flags as bits. Earlier versions cannot.
-    package var readsFlagBits = true
 
     package static let limits = 1...1000
 

@@ -6,7 +6,7 @@ package import ManagementProtocol
 
 /// What an agent knows at first hand (AG-7).
 package struct HostReport: Equatable, Sendable {
-    /// Changes whenever another field does, apart from `readingAge`. It is nil in reports of earlier versions.
+    /// Changes whenever another field does, apart from `readingAge`. It is nil until the report is sent.
     package var serial: Int32?
     /// The name of the machine.
     package var host = ""
@@ -21,8 +21,6 @@ package struct HostReport: Equatable, Sendable {
     package var failure = ""
     /// Whether nothing listens at its management interface.
     package var isStopped = false
-    /// Whether the agent can compare the routes of contacts (AG-22). Earlier versions cannot.
-    package var comparesRoutes = false
     /// The numbers of records in the agent's copy; nil while the copy is stale.
     package var contacts: Int?
     package var dialogs: Int?
@@ -65,7 +63,7 @@ package struct HostReport: Equatable, Sendable {
             ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
             ("findings", .array(findings)), ("examination", examination?.json ?? .null),
             ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
-            ("routes", .bool(comparesRoutes)), ("serial", serial.map { .of($0) } ?? .null),
+            ("routes", .bool(true)), ("serial", serial.map { .of($0) } ?? .null),
             ("addresses", addresses.map(Self.json) ?? .null),
             ("leftovers", .sorted(Dictionary(uniqueKeysWithValues: leftovers.map { ($0.rawValue, $1.json) }))),
         ]
@@ -77,7 +75,6 @@ package struct HostReport: Equatable, Sendable {
         failure = object.text(of: "failure")
         serial = object["serial"]?.int32
         isStopped = object["stopped"] == .bool(true)
-        comparesRoutes = object["routes"] == .bool(true)
         release = Release(object.text(of: "release"))
         if case .object? = object["cluster"] { listing = object["cluster"].map(Self.listing) }
         if case .object(let members)? = object["otherClusters"] {

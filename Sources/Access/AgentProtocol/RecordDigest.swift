@@ -55,6 +55,7 @@ package struct RecordDigest: Sendable {
     /// The largest number of records in one ``Answer``.
     static let entryLimit = 16
 
+    /// Whether sums and entries cover routes, as those of contacts do (AG-22).
     private var hasRoutes = false
     private let hashes: RecordHashes
     /// The Unix time at which the records are valid.
@@ -76,13 +77,7 @@ package struct RecordDigest: Sendable {
         hashes = contacts.hashes
         self.seconds = seconds
         name = { contacts.name(of: $0) }
-    }
-
-    /// Returns a digest whose sums and entries cover the routes of contacts, or leave them out (AG-22).
-    package func covering(routes: Bool) -> RecordDigest {
-        var digest = self
-        digest.hasRoutes = routes
-        return digest
+        hasRoutes = true
     }
 
     /// Answers as many questions as fit into one message, and at least one.

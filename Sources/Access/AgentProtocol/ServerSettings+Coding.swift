@@ -20,10 +20,8 @@ extension ServerSettings {
             for value in values.boundedTexts { settings.add(value, to: key) }
         }
         for key in object.texts(of: "unknown") { settings.add(nil, to: key) }
-        // A former agent does not say what its gaps hide, and reads fewer parameters.
-        let isFormer = object["hidden"] == nil
-        for gap in object.texts(of: "gaps") { settings.addGap(gap, hiding: isFormer ? Self.scopes : []) }
-        settings.hide(isFormer ? SharedSetting.laterKeys : Set(object.texts(of: "hidden")))
+        for gap in object.texts(of: "gaps") { settings.addGap(gap, hiding: []) }
+        settings.hide(Set(object.texts(of: "hidden")))
         settings.isNewer = object["newer"] == .bool(true)
         settings.release = Release(object.text(of: "release"))
         self = settings.withoutSecrets

@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 
 #if SQLite
     import SQLiteFile

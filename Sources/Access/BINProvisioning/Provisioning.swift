@@ -1,6 +1,6 @@
+package import BINCluster
 package import BINMessages
 package import BINWire
-package import ClusterProtocol
 package import ManagementProtocol
 
 /// The content of a provisioning file. Optional properties are nil if the file does not set them.

@@ -6,7 +6,7 @@ import Synchronization
 /// Writes records in batches, repeats failed ones, and keeps the status of a mirror.
 package final class BatchWriter: Sendable {
     private let batchLimit: Int
-    private let state = Mutex(Mirror.Status())
+    private let state = Mutex(MirrorStatus())
     private let writtenCounter = Counter(label: "bin_mirror_records_written")
     private let failures = Counter(label: "bin_mirror_failures")
     private let batchTime = Timer(label: "bin_mirror_batch")
@@ -14,10 +14,10 @@ package final class BatchWriter: Sendable {
     /// - Parameter batchLimit: the maximum number of records per write.
     package init(batchLimit: Int) { self.batchLimit = max(1, batchLimit) }
 
-    /// The status. Its waiting records are those of the running call of ``write(_:of:untilDone:to:between:)``.
-    package var status: Mirror.Status { state.withLock { $0 } }
+    /// The status. Its waiting records are those of the running call of ``write(_:to:)``.
+    package var status: MirrorStatus { state.withLock { $0 } }
 
-    package func update(_ body: (inout Mirror.Status) -> Void) { state.withLock { body(&$0) } }
+    package func update(_ body: (inout MirrorStatus) -> Void) { state.withLock { body(&$0) } }
 
     package func note(_ failure: StoreFailure) {
         failures.increment()
@@ -25,25 +25,15 @@ package final class BatchWriter: Sendable {
     }
 
     /// Writes all pending changes. To isolate a record that the store rejects, failed batches are halved.
-    /// - Parameters:
-    ///   - replica: the replica of the contacts that wait as handles; nil if all changes are values.
-    ///   - untilDone: whether to repeat a failed write until the task is cancelled. The rest stays pending.
-    ///   - between: called after each attempt.
-    package func write(
-        _ pending: PendingRecords, of replica: (any ReadableReplica)?, untilDone: Bool = true,
-        to store: ([RecordChange]) async throws(StoreFailure) -> Void, between: () async -> Void = {}
-    ) async {
-        var taken = pending.take()
+    /// A failed write is repeated until the task is cancelled. The rest then stays pending.
+    package func write(_ pending: PendingRecords, to store: ([RecordChange]) async throws(StoreFailure) -> Void) async {
+        var taken = pending.take()[...]
         var size = batchLimit
         defer { update { $0.waiting = 0 } }
-        while taken.count > 0 {
+        while !taken.isEmpty {
             update { $0.waiting = taken.count }
             size = min(size, taken.count)
-            let batch = taken.prefix(size, from: replica)
-            guard !batch.isEmpty else {
-                taken.removeFirst(size)
-                continue
-            }
+            let batch = Array(taken.prefix(size))
             let began = TimePoint.now
             do throws(StoreFailure) {
                 try await store(batch)
@@ -62,10 +52,9 @@ package final class BatchWriter: Sendable {
                     size = max(1, size / 2)
                     continue
                 }
-                guard untilDone, !Task.isCancelled else { return pending.putBack(taken) }
+                guard !Task.isCancelled else { return pending.putBack(taken) }
                 try? await Task.wait(for: .milliseconds(500))
             }
-            if untilDone { await between() }
         }
     }
 

@@ -21,7 +21,7 @@ package struct MirrorMetrics {
 
     package init() {}
 
-    package func record(_ status: Mirror.Status, _ held: MirroredCounts) {
+    package func record(_ status: MirrorStatus, _ held: MirroredCounts) {
         refused.record(status.refused)
         waiting.record(status.waiting)
         isFailing.record(status.failure == nil ? 0 : 1)

@@ -7,7 +7,7 @@ public enum RecordKind: String, Hashable, Sendable, CaseIterable {
     case dialogs
 }
 
-/// A database to which a ``Mirror`` copies the records of a replica. Calls may block the thread.
+/// A database to which a `ClusterMirror` copies the records of a replica. Calls may block the thread.
 public protocol RecordSink: Sendable {
     /// Stores changes permanently. The mirror repeats failed writes, so storing a change twice must be harmless.
     /// - Parameter changes: at most one for each record.

@@ -167,8 +167,7 @@ package struct ServerSettings: Equatable, Sendable {
     package func loads(_ module: String) -> Bool { values[Self.modules]?.contains(module) == true }
 
     package var node: Int32? {
-        // Former agents report the name of 2.4.
-        let id = value("clusterer.my_node_id", default: nil) ?? value("clusterer.current_id", default: nil)
+        let id = value("clusterer.my_node_id", default: nil)
         return id.flatMap { Int32($0) } ?? values[Self.ownEntries]?.lazy.compactMap { NodeInfo($0)?.node }.first
     }
 

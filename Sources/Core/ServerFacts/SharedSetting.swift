@@ -237,29 +237,23 @@ package struct SharedSetting: Sendable {
 
     static let secretKeys = Set(all.filter(\.isSecret).map(\.key))
 
-    /// The keys that the first agents did not read. In a report of such an agent, their absence proves nothing.
-    package static let laterKeys = Set(
-        [
-            "usrloc.db_mode", "topology_hiding.th_contact_encode_param", "topology_hiding.th_contact_encode_scheme",
-            "nathelper.natping_interval", "nat_traversal.keepalive_interval", "dispatcher.ds_ping_interval",
-            "dispatcher.ds_probing_mode", "dispatcher.ds_probing_sock", "drouting.probing_interval",
-            "drouting.probing_socket", "load_balancer.probing_interval", "presence.fallback2db",
-            "presence.clean_period",
-            "core.mhomed",
-        ] + ServerSettings.Socket.defaultPorts.keys.filter { !$0.hasPrefix("bin") }.map { "proto_\($0).\($0)_port" })
-
     /// The parameters that are read from a file. None of the others is kept, since they may hold passwords.
     private static let keys: Set<String> = {
         let clusters = SharedData.all.compactMap { data in data.clusterParameter.map { "\(data.module).\($0)" } }
         let nodes = ["my_node_id", "db_mode", "my_node_info", "neighbor_node_info", "sharing_tag", "node_timeout"]
         let further =
             [
-                "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
+                "usrloc.cluster_mode", "usrloc.restart_persistency",
                 "nathelper.remove_on_timeout_bflag", "registrar.max_contacts", "dialog.dlg_sharing_tag",
-                "dialog.cluster_auto_sync",
+                "dialog.cluster_auto_sync", "usrloc.db_mode", "topology_hiding.th_contact_encode_param",
+                "topology_hiding.th_contact_encode_scheme", "nathelper.natping_interval",
+                "nat_traversal.keepalive_interval", "dispatcher.ds_ping_interval", "dispatcher.ds_probing_mode",
+                "dispatcher.ds_probing_sock", "drouting.probing_interval", "drouting.probing_socket",
+                "load_balancer.probing_interval", "presence.fallback2db", "presence.clean_period", "core.mhomed",
             ] + acceptKeys.keys + ServerSettings.storageKeys
+        let ports = ServerSettings.Socket.defaultPorts.keys.map { "proto_\($0).\($0)_port" }
         let timers = counterTimers.flatMap { [$0.interval, $0.expiry] }
-        return laterKeys.union([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, timers].joined())
+        return Set([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, ports, timers].joined())
     }()
 
     /// The parameters with which a module of 2.2 or 2.3 accepts packets, each with the present key of its cluster.

@@ -1,7 +1,7 @@
 public import BINCapture
+public import BINCluster
 public import BINMessages
 public import BINWire
-public import ClusterProtocol
 
 /// The nodes of a cluster and their links, capabilities and sharing tags.
 public struct ClusterTopology: Hashable, Sendable {

@@ -1,7 +1,7 @@
+import BINCluster
 public import BINGossip
 public import BINHTTPClient
 public import BINNode
-import ClusterProtocol
 public import Logging
 public import ServiceLifecycle
 

@@ -1,5 +1,5 @@
+public import BINCluster
 public import BINTransport
-public import ClusterProtocol
 
 /// Processes the packets of one capability, for example to store or print their data.
 ///

@@ -1,7 +1,7 @@
+import BINCluster
 package import BINMessages
 package import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import Metrics
 import NIOCore

@@ -1,7 +1,7 @@
+import BINCluster
 import BINMessages
 import BINTransport
 import BINWire
-import ClusterProtocol
 import NIOCore
 import Scheduling
 

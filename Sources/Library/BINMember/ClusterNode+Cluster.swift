@@ -1,6 +1,6 @@
+public import BINCluster
 public import BINMessages
 package import BINWire
-public import ClusterProtocol
 import Logging
 import Scheduling
 

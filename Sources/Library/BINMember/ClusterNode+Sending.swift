@@ -1,7 +1,7 @@
+public import BINCluster
 public import BINMessages
 import BINTransport
 import BINWire
-public import ClusterProtocol
 import Scheduling
 
 extension ClusterNode {

@@ -1,7 +1,7 @@
+public import BINCluster
 package import BINMessages
 public import BINTransport
 public import BINWire
-public import ClusterProtocol
 public import Logging
 import NIOCore
 import Scheduling

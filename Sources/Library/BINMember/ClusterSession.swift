@@ -1,6 +1,6 @@
+import BINCluster
 public import BINTransport
 public import BINWire
-import ClusterProtocol
 
 /// A short membership in a cluster: joins, performs one task, and leaves.
 ///

@@ -1,6 +1,6 @@
+package import BINCluster
 package import BINMessages
 package import BINReplica
-package import ClusterProtocol
 
 /// The part of a follower's source that a ``ClusterNode`` calls in order with the packets.
 ///

@@ -1,5 +1,5 @@
+public import BINCluster
 public import BINMessages
-public import ClusterProtocol
 import Synchronization
 
 public struct NodeEvent: Hashable, Sendable {

@@ -1,5 +1,5 @@
+import BINCluster
 import BINMessages
-import ClusterProtocol
 package import Metrics
 import Synchronization
 

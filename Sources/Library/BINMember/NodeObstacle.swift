@@ -1,7 +1,7 @@
+import BINCluster
 import BINMessages
 import BINTransport
 public import BINWire
-import ClusterProtocol
 
 /// The reason why a node of the cluster is not reachable.
 public enum NodeObstacle: Error, Hashable, Sendable, CustomStringConvertible {

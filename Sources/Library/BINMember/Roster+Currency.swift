@@ -1,7 +1,7 @@
+package import BINCluster
 import BINMessages
 package import BINReplica
 import BINWire
-package import ClusterProtocol
 
 // The copy of a member is current only while each node that can change it has a working link, or is shown to be dead.
 

@@ -1,8 +1,8 @@
+import BINCluster
 public import BINMember
 import BINMessages
 public import BINReplica
 import BINSources
-import ClusterProtocol
 import Scheduling
 
 extension ClusterSession {

@@ -1,10 +1,10 @@
 package import BINAnalysis
 import BINCapture
+import BINCluster
 import BINManagement
 import BINMessages
 package import BINReplica
 package import BINSources
-import ClusterProtocol
 import ManagementProtocol
 import Scheduling
 

@@ -1,11 +1,11 @@
 package import BINAnalysis
 import BINCapture
+import BINCluster
 package import BINManagement
 import BINMember
 package import BINMessages
 package import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 
 /// The nodes, links and sharing tags of the clusters that a source shows.

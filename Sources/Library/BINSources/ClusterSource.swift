@@ -1,9 +1,9 @@
+package import BINCluster
 package import BINManagement
 import BINMember
 package import BINMessages
 package import BINReplica
 package import BINWire
-package import ClusterProtocol
 import Scheduling
 
 /// A way to look at a cluster: a capture, the management interfaces of servers with their traffic, or a member.

@@ -1,10 +1,10 @@
 package import BINCapture
+package import BINCluster
 package import BINManagement
 package import BINMember
 package import BINMessages
 package import BINReplica
 package import BINWire
-package import ClusterProtocol
 package import ManagementProtocol
 import Synchronization
 

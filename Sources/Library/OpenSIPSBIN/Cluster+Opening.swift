@@ -1,3 +1,4 @@
+import BINCluster
 import BINFormats
 import BINManagement
 import BINMember
@@ -6,7 +7,6 @@ import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import NIOHTTP1
 import Scheduling

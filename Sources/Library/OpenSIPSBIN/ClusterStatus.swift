@@ -1,10 +1,10 @@
+import BINCluster
 import BINManagement
 import BINMember
 public import BINMessages
 public import BINReplica
 import BINSources
 import BINWire
-import ClusterProtocol
 package import ManagementProtocol
 
 /// The servers of a cluster, and whether the copy of their records is current.

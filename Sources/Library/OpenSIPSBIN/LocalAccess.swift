@@ -1,8 +1,8 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 package import BINSources
-import ClusterProtocol
 import Scheduling
 
 /// A copy in this process, which a member or the local server feeds.

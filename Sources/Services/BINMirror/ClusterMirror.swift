@@ -83,7 +83,7 @@ public final class ClusterMirror: Sendable {
         follower.act { for reader in readers { $0.removeReader(reader.number) } }
     }
 
-    package var status: Mirror.Status {
+    package var status: MirrorStatus {
         var status = writer.status
         status.waiting += pending.count
         return status
@@ -334,7 +334,7 @@ public final class ClusterMirror: Sendable {
     }
 
     private func flush(repairs: Bool) async {
-        await writer.write(pending, of: nil) { changes throws(StoreFailure) in
+        await writer.write(pending) { changes throws(StoreFailure) in
             try await timed { () throws(StoreFailure) in
                 if repairs { try await store.repair(changes) } else { try await store.write(changes) }
             }

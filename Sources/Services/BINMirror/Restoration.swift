@@ -1,10 +1,10 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 package import BINSources
 package import BINStore
 import BINWire
-import ClusterProtocol
 
 /// Gives a cluster the stored contacts and calls that it lacks, once.
 package final class Restoration: Sendable {

@@ -1,9 +1,9 @@
+package import BINCluster
 package import BINMember
 import BINMessages
 import BINReplica
 package import BINSources
 package import BINWeb
-package import ClusterProtocol
 import Scheduling
 
 extension ServicePart {

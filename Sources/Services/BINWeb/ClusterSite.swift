@@ -1,7 +1,7 @@
+import BINCluster
 import BINFormats
-import BINHTTPClient
+public import BINHTTPClient
 public import BINNode
-import ClusterProtocol
 import NIOHTTP1
 
 /// The HTTP API of a cluster member.

@@ -1,5 +1,6 @@
 import BINFormats
 import BINGossip
+import BINHTTPClient
 import BINMessages
 import BINNode
 import ManagementProtocol

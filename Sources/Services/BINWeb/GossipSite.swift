@@ -1,10 +1,10 @@
+import BINCluster
 import BINFormats
 public import BINGossip
-import BINHTTPClient
+public import BINHTTPClient
 import BINMessages
 public import BINNode
 import BINWire
-import ClusterProtocol
 import NIOCore
 import NIOHTTP1
 import Scheduling

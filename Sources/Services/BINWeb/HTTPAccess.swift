@@ -1,4 +1,5 @@
 import BINHTTPClient
+import BINManagement
 import BINTransport
 package import LibC
 

@@ -1,4 +1,4 @@
-package import BINHTTPClient
+public import BINHTTPClient
 public import BINTransport
 public import BINWire
 public import Logging

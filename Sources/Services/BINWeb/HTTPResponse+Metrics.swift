@@ -1,3 +1,4 @@
+import BINHTTPClient
 import NIOHTTP1
 
 extension HTTPResponse {

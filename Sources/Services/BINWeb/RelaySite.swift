@@ -1,5 +1,5 @@
 import BINFormats
-import BINHTTPClient
+public import BINHTTPClient
 public import BINNode
 import NIOHTTP1
 

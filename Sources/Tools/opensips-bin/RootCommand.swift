@@ -24,10 +24,6 @@ struct RootCommand: AsyncParsableCommand {
             times are seconds since 1970.
             """,
         version: version,
-        subcommands: [
-            Former<MembersCommand>.self, Former<OwnersCommand>.self, FormerStateCommand.self,
-            FormerSimulateCommand.self, FormerSpecCommand.self,
-        ],
         groupedSubcommands: [
             CommandGroup(
                 name: "Everyday",
@@ -140,9 +136,7 @@ extension RootCommand {
         for group in configuration.groupedSubcommands {
             for command in group.subcommands { names.append(command.configuration.commandName ?? "") }
         }
-        guard !name.hasPrefix("-"), !names.contains(name),
-            !configuration.subcommands.contains(where: { $0.configuration.commandName == name })
-        else { return nil }
+        guard !name.hasPrefix("-"), !names.contains(name) else { return nil }
         if access(name, R_OK) == 0 { return "name a command first, such as: opensips-bin doctor \(name)" }
         guard let nearest = name.nearest(in: names) else { return "unknown command '\(name)': see opensips-bin --help" }
         return "unknown command '\(name)': did you mean '\(nearest)'?"

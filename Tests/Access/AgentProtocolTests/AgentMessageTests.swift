@@ -24,11 +24,9 @@ import Testing
         #expect(
             try decode(#""type":"compared","ranges":[null,{"records":[["1f","alice"]]}]"#)
                 == .compared([.equal, .entries([.init(hash: 31, name: "alice")])]))
-        var search = RecordSearch(.dialog, text: "a", after: 16, limit: 5)
+        let search = RecordSearch(.dialog, text: "a", after: 16, limit: 5)
         let members = #""type":"search","kind":"dialog","text":"a","user":false,"after":"10","limit":5"#
         #expect(try decode(members + #","bits":true"#) == .search(search))
-        search.readsFlagBits = false
-        #expect(try decode(members) == .search(search))
         var found = FoundRecords()
         (found.packets, found.next, found.isComplete) = ([10, 80], 16, true)
         #expect(try decode(#""type":"found","next":"10","complete":true"#, then: "\nP") == .found(found))
@@ -112,13 +110,12 @@ import Testing
         #expect(throws: AgentFault.malformed) { try decode(members) }
     }
 
-    @Test func `a report is compressed only for an agent that can read that`() throws {
+    @Test func `a report is compressed`() throws {
         var report = HostReport()
         report.findings = Array(repeating: ["rule": "node-down"], count: 50)
-        var message = AgentMessage(.report(report), number: 1, node: 1)
-        let plain = try message.encoded()
-        message.inflates = true
+        let message = AgentMessage(.report(report), number: 1, node: 1)
         let short = try message.encoded()
+        let plain = try DeflatedMessage.inflate(short)
         #expect(plain.starts(with: "AGNT".utf8) && short.starts(with: "AGNZ".utf8) && short.count < plain.count / 2)
         #expect(try AgentMessage(decoding: short) == message)
         var tooLong = short
@@ -126,6 +123,17 @@ import Testing
         for damaged in [Array(short.dropLast()), short + [0], tooLong] {
             #expect(throws: AgentFault.malformed) { try AgentMessage(decoding: damaged) }
         }
+    }
+
+    @Test func `requests and reports have the members that agents of the first release need`() throws {
+        func text(_ content: AgentMessage.Content) throws -> String {
+            let bytes = try AgentMessage(content, number: 1, node: 1).encoded()
+            return String(decoding: try DeflatedMessage.inflate(bytes), as: UTF8.self)
+        }
+        #expect(try text(.askReport()).contains(#""inflates":true"#))
+        #expect(try text(.report(HostReport())).contains(#""routes":true"#))
+        #expect(try text(.compare(.contact, [])).contains(#""routes":true"#))
+        #expect(try text(.search(RecordSearch(.contact, text: "", limit: 1))).contains(#""bits":true"#))
     }
 
     @Test func `a compressed message has its length before the deflate data`() throws {

@@ -30,7 +30,7 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
             return try AgentMessage(decoding: encoded).content
         }
         while !walk.questions.isEmpty {
-            guard case .compare(_, let questions, _) = try pass(.compare(.contact, walk.questions)),
+            guard case .compare(_, let questions) = try pass(.compare(.contact, walk.questions)),
                 case .compared(let answers) = try pass(.compared(other.answers(to: questions)))
             else { throw AgentFault.malformed }
             try walk.take(answers, comparing: own)

@@ -25,17 +25,9 @@ import Testing
             saturated: ["TCP"], waitingBytes: 5, waiting: ["udp:[::1]:5060": 5], messages: 1 << 40)
         report.addresses = [IPAddress(192, 0, 2, 50): .missing, IPAddress(ipv6High: 1, low: 1): .announced]
         let bytes = try AgentMessage(.report(report), number: 1, node: 1).encoded()
-        #expect(!String(decoding: bytes, as: UTF8.self).contains("hush"))
+        #expect(try !String(decoding: DeflatedMessage.inflate(bytes), as: UTF8.self).contains("hush"))
         report.examination?.lists["long"] = long.folded
         report.examination?.settings = settings.withoutSecrets
         #expect(try AgentMessage(decoding: bytes).content == .report(report))
-    }
-
-    @Test func `what a former agent does not read is unknown, and not the default`() {
-        let whole = ServerSettings(json: ["file": "a.cfg"])
-        #expect(
-            whole.obstacle == nil && whole.value("usrloc.nat_bflag") == ""
-                && whole.value("drouting.probing_interval") == nil)
-        #expect(ServerSettings(json: ["gaps": ["an include is missing"]]).value("usrloc.nat_bflag") == nil)
     }
 }

@@ -1,8 +1,8 @@
+import BINCluster
 import BINGossip
 import BINMessages
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import Testing
 

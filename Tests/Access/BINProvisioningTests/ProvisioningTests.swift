@@ -1,7 +1,7 @@
+import BINCluster
 import BINMessages
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 import Foundation
 import Testing
 

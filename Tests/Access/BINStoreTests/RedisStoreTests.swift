@@ -1,8 +1,10 @@
 #if Redis
     import BINMessages
+    import BINMirror
     import BINReplica
     import BINWire
     import Foundation
+    import OpenSIPSBIN
     import Synchronization
     import TestSupport
     import Testing
@@ -43,14 +45,11 @@
             return held
         }
 
-        private static func held(_ replica: Replica) -> [String: Set<String>] {
+        private static func held(_ records: [ClusterRecord]) -> [String: Set<String>] {
             var held: [String: Set<String>] = [:]
-            replica.contacts.forEachAoR { aor in
-                for handle in replica.contacts.contacts(of: aor) {
-                    guard let contact = replica.contacts.copy(of: handle) else { continue }
-                    held["location/\(contact.aor.name)", default: []].insert(
-                        "\(contact.uri)\n\(contact.callID) \(contact.cseq)")
-                }
+            for case .contact(let contact) in records {
+                held["location/\(contact.aor.name)", default: []].insert(
+                    "\(contact.uri)\n\(contact.callID) \(contact.cseq)")
             }
             return held
         }
@@ -115,7 +114,7 @@
             try await store.beginResync()
             try await store.write(source.takeChanges())
             #expect(try await store.endResync(of: .contacts, source.snapshot()) == 40)
-            #expect(try Self.held(servers.location) == Self.held(source.snapshot()))
+            #expect(try Self.held(servers.location) == Self.held(source.snapshot().records(of: .contact)))
         }
 
         @Test func `dialogs are stored, and after a restart those that ended are removed`() async throws {
@@ -153,7 +152,7 @@
             try await store.beginResync()
             try await store.write(source.takeChanges())
             #expect(try await store.endResync(of: .contacts, source.snapshot()) == 0)
-            #expect(try Self.held(servers.location) == Self.held(source.snapshot()))
+            #expect(try Self.held(servers.location) == Self.held(source.snapshot().records(of: .contact)))
             #expect(try Self.held(servers.location).count == 8)
         }
 
@@ -253,33 +252,29 @@
             #expect(try reader.profiles().count == 40)
         }
 
-        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)), arguments: ["restart", "FLUSHALL"])
         func `a server that has lost all records gets them again, without new changes`(loss: String) async throws {
             let servers = try await RedisServers(1, cluster: false)
-            let source = try ReplicatedSource()
-            for number in 0..<100 { try source.update(Self.contact(number)) }
-            let store = try RedisStore(servers.location, name: "one")
-            let mirror = Mirror(to: store, pending: source.pending, interval: .milliseconds(5), of: source)
-            mirror.synced(.contacts)
-            let running = Task { await mirror.run() }
-            let expected = Self.held(source.snapshot())
-            func isComplete() -> Bool {
-                (try? Self.held(servers.location)) == expected && mirror.currentStatus.failure == nil
+            try await TestCluster.run { cluster in
+                for number in 0..<100 { try await cluster.register(Self.contact(number)) }
+                let expected = Self.held(cluster.records(of: .contact))
+                try await cluster.mirror(to: RedisStore(servers.location, name: "one")) { mirror in
+                    func isComplete() -> Bool {
+                        (try? Self.held(servers.location)) == expected && mirror.problem == nil
+                    }
+                    while !isComplete() { try await Task.sleep(for: .milliseconds(50)) }
+                    // The mirror asks the server for its run id once per second, and must know it before the server restarts.
+                    try await Task.sleep(for: .seconds(2))
+                    if loss == "restart" {
+                        servers.kill(servers.addresses[0])
+                        while mirror.status.failure == nil { try await Task.sleep(for: .milliseconds(50)) }
+                        try servers.restart(servers.addresses[0])
+                    } else {
+                        _ = try RedisServers.ask(servers.addresses[0], loss)
+                    }
+                    while !isComplete() { try await Task.sleep(for: .milliseconds(50)) }
+                }
             }
-            while !isComplete() { try await Task.sleep(for: .milliseconds(50)) }
-            // The mirror asks the server for its run id once per second, and must know it before the server restarts.
-            try await Task.sleep(for: .seconds(2))
-            if loss == "restart" {
-                servers.kill(servers.addresses[0])
-                while mirror.currentStatus.failure == nil { try await Task.sleep(for: .milliseconds(50)) }
-                try servers.restart(servers.addresses[0])
-            } else {
-                _ = try RedisServers.ask(servers.addresses[0], loss)
-            }
-            while !isComplete() { try await Task.sleep(for: .milliseconds(50)) }
-            running.cancel()
-            await running.value
         }
 
         @Test func `stored contacts are read as they were written`() async throws {
@@ -391,59 +386,60 @@
             }
         }
 
-        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)))
         func `two mirrors on a cluster stay equal to the source when a primary is killed under load`() async throws {
             let servers = try await RedisServers(6, cluster: true)
             try await servers.join()
-            // Both sources receive the same packets.
-            let sources = [try ReplicatedSource(), try ReplicatedSource()]
-            var mirrors: [Mirror] = []
-            for (index, source) in sources.enumerated() {
-                let store = try RedisStore(servers.location, name: "mirror-\(index)")
-                let mirror = Mirror(to: store, batchLimit: 200, interval: .milliseconds(5), of: source)
-                mirrors.append(mirror)
+            try await TestCluster.run { cluster in
+                try await cluster.mirror(to: RedisStore(servers.location, name: "mirror-0"), as: 9) { first in
+                    try await cluster.mirror(to: RedisStore(servers.location, name: "mirror-1"), as: 10) { second in
+                        try #require(await happens { first.problem == nil && second.problem == nil })
+                        try await killPrimary(of: servers, underLoadOf: cluster)
+                        // Each mirror wrote a part of the changes.
+                        #expect(first.status.written > 1000 && second.status.written > 1000)
+                    }
+                }
             }
+        }
+
+        private func killPrimary(of servers: RedisServers, underLoadOf cluster: TestCluster) async throws {
             var random = SeededRandom.printed()
             var live: [Int: Contact] = [:]
             // The time increases with every registration, even after a delete.
             var time: UInt64 = 1_700_000_000
-            func load(_ count: Int) throws {
+            func load(_ count: Int) async throws {
                 for _ in 0..<count {
                     time += 1
                     let number = Int.random(in: 0..<3000, using: &random)
                     if let known = live[number], Int.random(in: 0..<4, using: &random) == 0 {
-                        for source in sources { try source.delete(known) }
+                        try await cluster.unregister(known)
                         live[number] = nil
                     } else {
                         let before = live[number]
-                        let contact = Self.contact(
-                            number, cseq: (before?.cseq ?? Int32(number)) + 1, modified: time)
+                        let contact = Self.contact(number, cseq: (before?.cseq ?? Int32(number)) + 1, modified: time)
                         live[number] = contact
-                        for source in sources { try source.update(contact) }
+                        try await cluster.register(contact)
                     }
-                    // The mirrors keep the changes until they are written.
-                    for (source, mirror) in zip(sources, mirrors) { mirror.pending.append(source.takeChanges()) }
                 }
             }
-            let running = mirrors.map { mirror in Task { await mirror.run() } }
-            try load(3000)
-            for mirror in mirrors { mirror.synced(.contacts) }
-            try await Task.sleep(for: .seconds(2))
+            for _ in 0..<30 {
+                try await load(100)
+                try await Task.sleep(for: .milliseconds(50))
+            }
             let victim = try #require(try servers.primaries().first)
             let began = ContinuousClock.now
             var isKilled = false
-            while ContinuousClock.now - began < .seconds(8) {
-                try load(100)
+            while !isKilled || ContinuousClock.now - began < .seconds(8) {
+                try await load(50)
                 if !isKilled, ContinuousClock.now - began > .milliseconds(700) {
                     servers.kill(victim)
                     isKilled = true
                 }
-                try await Task.sleep(for: .milliseconds(20))
+                try await Task.sleep(for: .milliseconds(50))
             }
             let survivors = servers.addresses.filter { $0 != victim }
             var held: [String: Set<String>] = [:]
-            let expected = Self.held(sources[0].snapshot())
+            let expected = Self.held(cluster.records(of: .contact))
             let end = ContinuousClock.now + .seconds(60)
             while ContinuousClock.now < end {
                 held = (try? Self.held(RedisLocation(survivors))) ?? [:]
@@ -454,8 +450,6 @@
             let surplus = held.filter { expected[$0.key] == nil }.map(\.key)
             #expect(missing.isEmpty && surplus.isEmpty, "missing \(missing.prefix(5)), too much \(surplus.prefix(5))")
             #expect(expected.count > 1000)
-            // Each mirror wrote a part of the changes.
-            for mirror in mirrors { #expect(mirror.currentStatus.written > 1000) }
             // The server returns as a replica, which changes no data.
             try servers.restart(victim)
             try await RedisServers.wait {
@@ -463,43 +457,22 @@
                 return info.contains("role:slave") && info.contains("master_link_status:up")
             }
             #expect(try Self.held(RedisLocation(survivors)) == expected)
-            for task in running { task.cancel() }
-            for task in running { await task.value }
         }
 
-        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)))
         func `when a mirror stops, the other one takes over its share`() async throws {
             let servers = try await RedisServers(1, cluster: false)
-            let sources = [try ReplicatedSource(), try ReplicatedSource()]
-            var mirrors: [Mirror] = []
-            for (index, source) in sources.enumerated() {
-                let store = try RedisStore(servers.location, name: "mirror-\(index)")
-                mirrors.append(Mirror(to: store, interval: .milliseconds(5), of: source))
+            try await TestCluster.run { cluster in
+                try await cluster.mirror(to: RedisStore(servers.location, name: "mirror-0"), as: 9) { first in
+                    try await cluster.mirror(to: RedisStore(servers.location, name: "mirror-1"), as: 10) { second in
+                        try #require(await happens { first.problem == nil && second.problem == nil })
+                        // Within this time, the mirrors divide the work.
+                        try await Task.sleep(for: .seconds(2.5))
+                    }
+                    for number in 0..<500 { try await cluster.register(Self.contact(number)) }
+                    #expect(await happens { (try? Self.held(servers.location).count) == 500 })
+                }
             }
-            let running = mirrors.map { mirror in Task { await mirror.run() } }
-            for mirror in mirrors { mirror.synced(.contacts) }
-            try await Task.sleep(for: .seconds(2.5))
-            let left = ContinuousClock.now
-            running[1].cancel()
-            await running[1].value
-            // Only this mirror receives the changes. It writes only its own share until the stopped mirror counts as
-            // gone.
-            for number in 0..<500 { try sources[0].update(Self.contact(number)) }
-            mirrors[0].pending.append(sources[0].takeChanges())
-            try await Task.sleep(for: .milliseconds(600))
-            let early = try Self.held(servers.location).count
-            // On a busy machine, the stopped mirror may already count as gone.
-            #expect(early < 500 || ContinuousClock.now - left > .seconds(RedisStore.leaseSeconds - 1))
-            var count = 0
-            let end = ContinuousClock.now + .seconds(60)
-            while count < 500, ContinuousClock.now < end {
-                count = try Self.held(servers.location).count
-                try await Task.sleep(for: .milliseconds(200))
-            }
-            #expect(count == 500)
-            running[0].cancel()
-            await running[0].value
         }
     }
 #endif

@@ -5,8 +5,8 @@ import Synchronization
 
 @testable import BINStore
 
-/// A replica that receives registrations and passes its changes to a mirror.
-final class ReplicatedSource: ReadableReplica {
+/// A replica that receives registrations, and collects its changes as a mirror does.
+final class ReplicatedSource: Sendable {
     private struct State: ~Copyable {
         var replica: Replica
         var producer: ReplicationProducer
@@ -25,14 +25,10 @@ final class ReplicatedSource: ReadableReplica {
         state = Mutex(State(replica: Replica(configuration), producer: producer))
     }
 
-    func read<Result, Failure: Error>(
-        _ body: (borrowing Replica) throws(Failure) -> Result
-    ) throws(Failure) -> Result {
-        try state.withLock { state throws(Failure) in try body(state.replica) }
-    }
+    func snapshot() -> Replica { state.withLock { $0.replica } }
 
     /// Returns the changes since the last call.
-    func takeChanges() -> [RecordChange] { pending.take().prefix(.max, from: self) }
+    func takeChanges() -> [RecordChange] { pending.take() }
 
     private static func apply(_ packet: [UInt8], _ state: inout State, _ pending: PendingRecords) throws {
         let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
@@ -40,7 +36,7 @@ final class ReplicatedSource: ReadableReplica {
         state.replica.apply(
             packet.span.bytes, header, from: 1, release: Release(4, 0, 1), at: ReplicaTime(seconds: 1_700_000_000),
             into: &state.changes)
-        pending.append(state.changes, of: state.replica)
+        pending.append(state.changes.changes.compactMap(state.replica.record(of:)))
     }
 
     func update(_ contact: Contact) throws {

@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINTransport
 import BINWeb
 import BINWire

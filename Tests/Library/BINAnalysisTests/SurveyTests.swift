@@ -80,31 +80,4 @@ import Testing
         #expect(Survey(of: .dialog, in: data(one, other, release: Release(3, 1, 0))).differences.isEmpty)
         #expect(Survey(of: .dialog, in: data(one, other)).differences.count == 2)
     }
-
-    @available(*, deprecated)
-    @Test func `a comparison of one reading leaves out what changes meanwhile`() throws {
-        let time = CaptureTime(nanosecondsSinceEpoch: 100_000_000_000)
-        var observer = LiveClusterObserver(
-            cluster: 1, node: 9, address: IPEndpoint(.unspecified, port: 0), release: .newest, at: time)
-        func receive(_ bytes: RawSpan) {
-            guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3) else { return }
-            observer.receive(bytes, header, from: IPAddress(10, 0, 0, 1), at: time)
-        }
-        func phone(_ user: String) -> Contact { Contact(AddressOfRecord(user), uri: "sip:\(user)", expires: 500) }
-        observer.beginComparison()
-        for (node, users) in [(Int32(1), ["a", "b", "c"]), (2, ["a"])] {
-            let routing = Routing(cluster: 1, source: node, destination: 9)
-            var producer = try ReplicationProducer(for: .newest, routing: routing)
-            let update = try producer.update(phone("c"))
-            if node == 2 { receive(update.span.bytes) }
-            var contents = try ChunkContents(for: .newest)
-            var packer = try SyncPacker(
-                CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: .newest, routing: routing)
-            for user in users { try packer.add(try contents.content(of: phone(user)), receive) }
-            try packer.end(receive)
-            observer.noteSynced(CapabilityName.contacts, from: node)
-        }
-        observer.endComparison()
-        #expect(observer.cluster().live.differences.map(\.missing) == [["b"]])
-    }
 }

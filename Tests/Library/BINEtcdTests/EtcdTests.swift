@@ -1,10 +1,10 @@
+import BINCluster
 import BINEtcd
 import BINGossip
 import BINHTTPClient
 import BINMessages
 import BINNode
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import TestSupport

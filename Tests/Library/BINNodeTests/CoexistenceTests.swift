@@ -1,7 +1,7 @@
+import BINCluster
 import BINGossip
 import BINNode
 import BINWire
-import ClusterProtocol
 import TestSupport
 import Testing
 

@@ -1,9 +1,9 @@
+import BINCluster
 import BINGossip
 import BINMessages
 import BINNode
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import NIOCore

@@ -1,8 +1,8 @@
+import BINCluster
 import BINGossip
 import BINMessages
 import BINNode
 import BINWire
-import ClusterProtocol
 import Logging
 import TestSupport
 import Testing

@@ -1,8 +1,8 @@
+import BINCluster
 import BINMessages
 import BINNode
 import BINReplica
 import BINWire
-import ClusterProtocol
 import Synchronization
 import TestSupport
 import Testing
@@ -31,7 +31,7 @@ import Testing
 
     /// Returns a replica with contacts, and two dialogs with variables and profiles.
     private func filled(_ release: Release) throws -> LiveReplica {
-        let replica = LiveReplica(standingIn: ReplicaConfiguration(release: release, seed: 1))
+        let replica = LiveReplica(ReplicaConfiguration(release: release, seed: 1))
         var producer = try ReplicationProducer(for: release, routing: Routing(cluster: 1, source: 1, destination: 2))
         for number in 0..<Self.contacts {
             if number.isMultiple(of: 2) {
@@ -88,7 +88,7 @@ import Testing
     func `an empty node receives all contacts and dialogs, and later changes`(release: String) async throws {
         let cluster = try Cluster(release)
         let kept = try filled(cluster.release)
-        let fresh = LiveReplica(standingIn: ReplicaConfiguration(release: cluster.release, seed: 2))
+        let fresh = LiveReplica(ReplicaConfiguration(release: cluster.release, seed: 2))
         func wants(_ member: inout MemberConfiguration, serves: Bool) {
             for subject in ReplicaChunks.Subject.allCases {
                 var capability = CapabilityConfiguration(WireName(subject.capability))
@@ -143,7 +143,7 @@ import Testing
 
     @Test func `contacts are restored only over direct links, and other nodes are reported`() async throws {
         let cluster = try Cluster()
-        let replica = LiveReplica(standingIn: ReplicaConfiguration(release: cluster.release, seed: 1))
+        let replica = LiveReplica(ReplicaConfiguration(release: cluster.release, seed: 1))
         var configuration = cluster.configuration(1, knows: [2]) { $0.nodes.append(cluster.misplaced(3)) }
         configuration.sendsDirectly = true
         configuration.confirmationTimeout = .seconds(8)
@@ -168,8 +168,8 @@ import Testing
             return contact
         }
         let (replica, late) = (
-            LiveReplica(standingIn: ReplicaConfiguration(release: cluster.release, seed: 1)),
-            LiveReplica(standingIn: ReplicaConfiguration(release: cluster.release, seed: 2))
+            LiveReplica(ReplicaConfiguration(release: cluster.release, seed: 1)),
+            LiveReplica(ReplicaConfiguration(release: cluster.release, seed: 2))
         )
         let one = try cluster.node(1, knows: [2, 3], handlers: replica.handlers)
         let two = try cluster.node(2, knows: [1])
@@ -192,7 +192,7 @@ import Testing
     @Test func `an expired contact is removed, and the observer is notified`() async throws {
         let release = Release(4, 0, 1)
         let expired = Tally()
-        let replica = LiveReplica(standingIn: ReplicaConfiguration(release: release, seed: 1)) { _, changes in
+        let replica = LiveReplica(ReplicaConfiguration(release: release, seed: 1)) { _, changes in
             expired.add(changes.changes.count { $0.action == .expired })
         }
         var producer = try ReplicationProducer(for: release, routing: Routing(cluster: 1, source: 1, destination: 2))

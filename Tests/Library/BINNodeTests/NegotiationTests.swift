@@ -1,8 +1,8 @@
+import BINCluster
 import BINMessages
 import BINNode
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Synchronization
 import TestSupport
 import Testing

@@ -1,7 +1,7 @@
+import BINCluster
 import BINNode
 import BINTransport
 import BINWire
-import ClusterProtocol
 import LibC
 import TestSupport
 import Testing

@@ -1,13 +1,15 @@
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINFormats
+import BINHTTPClient
+import BINManagement
 import BINMessages
 import BINNode
 import BINQuestions
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import NIOHTTP1
 import ServiceLifecycle
@@ -49,7 +51,7 @@ private struct Patient {
             capability.servesSync = true
             return capability
         }
-        let replica = LiveReplica(standingIn: ReplicaConfiguration(release: .newest, seed: UInt64(id)))
+        let replica = LiveReplica(ReplicaConfiguration(release: .newest, seed: UInt64(id)))
         var producer = try ReplicationProducer(
             for: .newest, routing: Routing(cluster: 1, source: id, destination: id))
         for phone in phones {

@@ -2,8 +2,8 @@ import BINMessages
 import Scheduling
 import Testing
 
+@testable import BINCluster
 @testable import BINSources
-@testable import ClusterProtocol
 
 /// Node 1 has got two requests for its contacts.
 @Suite struct OpenSyncRequestsTests {

@@ -1,11 +1,11 @@
 import BINCapture
+import BINCluster
 import BINFormats
 import BINMember
 import BINMessages
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import Scheduling
 import SimulatedHosts
@@ -88,7 +88,7 @@ actor Stage {
     /// - Parameter isEmpty: whether the server has lost its records, and gets them from another one.
     func start(_ id: Int32, isEmpty: Bool) throws {
         if isEmpty || replicas[id] == nil {
-            replicas[id] = LiveReplica(standingIn: ReplicaConfiguration(release: Self.release, seed: 1))
+            replicas[id] = LiveReplica(ReplicaConfiguration(release: Self.release, seed: 1))
         }
         var configuration = configuration(id)
         var capability = CapabilityConfiguration(Self.contacts)

@@ -1,11 +1,11 @@
 import BINCapture
+import BINCluster
 import BINFormats
 import BINHTTPClient
 import BINMember
 import BINMessages
 import BINReplica
 import BINWire
-import ClusterProtocol
 import NIOHTTP1
 import TestSupport
 import Testing

@@ -63,8 +63,8 @@ import Testing
         try await body(try #require(try await AgentSource(call, view: view)))
     }
 
-    @Test(arguments: [Release(3, 4, 18), Release(3, 6, 8)], [true, false])
-    func `a page has all contacts, and flag bits only on request`(release: Release, readsBits: Bool) throws {
+    @Test(arguments: [Release(3, 4, 18), Release(3, 6, 8)])
+    func `a page has all contacts, with the branch flags in the form of the server`(release: Release) throws {
         var (copy, bits) = (ExactCopy(release: release), BranchFlags())
         bits.bits = 6
         let names = BranchFlags(names: ["NAT"])
@@ -74,10 +74,9 @@ import Testing
             copy.insert(.contact(contact))
         }
         let node = ClusterData.Node(id: 1, name: "", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
-        var search = RecordSearch(.contact, text: "", limit: 9)
-        search.readsFlagBits = readsBits
+        let search = RecordSearch(.contact, text: "", limit: 9)
         let found = try ClusterData([node], at: .now).page(search, of: release)
-        #expect(found.hasFlagBits == (readsBits && release < Release(3, 6, 0)))
+        #expect(found.hasFlagBits == (release < Release(3, 6, 0)))
         let message = AgentMessage(.found(found), number: 1, node: 1)
         #expect(try AgentMessage(decoding: message.encoded()) == message)
         let store = try #require(found.replica(of: 1)).contacts

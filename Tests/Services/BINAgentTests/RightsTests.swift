@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINAnalysis
+import BINCluster
 import BINFormats
 import BINGossip
 import BINHTTPClient
@@ -7,7 +8,6 @@ import BINMessages
 import BINNode
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import NIOHTTP1

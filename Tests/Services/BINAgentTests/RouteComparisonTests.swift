@@ -17,25 +17,25 @@ import Testing
         return contact
     }
 
-    private func digest(_ contacts: [Contact], routes: Bool = true) -> RecordDigest {
+    private func digest(_ contacts: [Contact]) -> RecordDigest {
         var copy = ExactCopy(release: .newest)
         for contact in contacts { copy.insert(.contact(contact)) }
-        return RecordDigest(copy.replica.contacts, at: 1).covering(routes: routes)
+        return RecordDigest(copy.replica.contacts, at: 1)
     }
 
     /// Compares two nodes through encoded messages.
-    private func compare(_ own: [Contact], _ other: [Contact], asks: Bool = true, answers: Bool = true) throws
+    private func compare(_ own: [Contact], _ other: [Contact]) throws
         -> [DigestWalk.Difference]
     {
         func pass(_ content: AgentMessage.Content) throws -> AgentMessage.Content {
             try AgentMessage(decoding: AgentMessage(content, number: 1, node: 2).encoded()).content
         }
-        let own = digest(own, routes: asks)
+        let own = digest(own)
         var walk = DigestWalk(own)
         while !walk.questions.isEmpty {
-            guard case .compare(_, let asked, let routes) = try pass(.compare(.contact, walk.questions, routes: asks)),
+            guard case .compare(_, let asked) = try pass(.compare(.contact, walk.questions)),
                 case .compared(let found) = try pass(
-                    .compared(digest(other, routes: routes && answers).answers(to: asked)))
+                    .compared(digest(other).answers(to: asked)))
             else { throw AgentFault.malformed }
             try walk.take(found, comparing: own)
         }
@@ -43,6 +43,7 @@ import Testing
     }
 
     @Test func `the route is that of the specification`() {
+        #expect(digest([phone()]).entries(in: .all).first?.hash == 0xF37E_2797_8EA6_ACF6)
         #expect(digest([phone()]).entries(in: .all).first?.route == 0x41E4_B98A_5479_D93A)
     }
 
@@ -67,12 +68,6 @@ import Testing
         other.branchFlags = BranchFlags(names: ["NAT"])
         other.sharingTag = "vip"
         #expect(digest([phone()]).sum(of: .all) == digest([other]).sum(of: .all))
-    }
-
-    @Test(arguments: [false, true]) func `beside an earlier agent, only missing contacts count`(asks: Bool) throws {
-        let found = try compare([phone(), phone("bob")], [phone(port: 1)], asks: asks, answers: !asks)
-        #expect(found.map(\.entry.name) == ["bob"])
-        #expect(digest([phone()], routes: false).sum(of: .all) == 0xF37E_2797_8EA6_ACF6)
     }
 
     @Test func `a phone that keeps changing its port counts only if a node does not follow`() throws {

@@ -1,6 +1,7 @@
 #if SQLite
     import BINFormats
     import BINGossip
+    import BINHTTPClient
     import BINMember
     import BINNode
     import BINQuestions

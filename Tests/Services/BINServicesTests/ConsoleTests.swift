@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINHTTPClient
 import BINMessages
 import BINWire
 import Foundation

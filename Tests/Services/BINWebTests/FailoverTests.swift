@@ -1,11 +1,13 @@
+import BINCluster
 import BINFailover
 import BINFormats
 import BINGossip
+import BINHTTPClient
+import BINManagement
 import BINMessages
 import BINNode
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import NIOHTTP1
 import ServiceLifecycle

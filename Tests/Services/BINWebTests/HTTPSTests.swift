@@ -1,4 +1,5 @@
 #if TLS
+    import BINHTTPClient
     import BINTransport
     import BINWeb
     import BINWire

@@ -1,10 +1,11 @@
+import BINCluster
 import BINFormats
 import BINGossip
+import BINHTTPClient
 import BINMessages
 import BINNode
 import BINWeb
 import BINWire
-import ClusterProtocol
 import CoreMetrics
 import Foundation
 import Logging

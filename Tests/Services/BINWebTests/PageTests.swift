@@ -1,10 +1,11 @@
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINGossip
+import BINHTTPClient
 import BINMessages
 import BINNode
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import NIOCore

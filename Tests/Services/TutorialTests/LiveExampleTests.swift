@@ -1,4 +1,6 @@
 import BINCluster
+import BINHTTPClient
+import BINManagement
 import BINMessages
 import BINNode
 import BINReplica

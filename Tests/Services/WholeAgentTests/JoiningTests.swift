@@ -1,6 +1,6 @@
+import BINCluster
 import BINFormats
 import BINMember
-import ClusterProtocol
 import Scheduling
 import SimulatedHosts
 import Testing

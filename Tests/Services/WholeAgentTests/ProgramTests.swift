@@ -1,7 +1,7 @@
+import BINCluster
 import BINFormats
 import BINMember
 import BINReplica
-import ClusterProtocol
 import OpenSIPSBIN
 import Scheduling
 import SimulatedHosts

@@ -1,5 +1,5 @@
+import BINCluster
 import BINMember
-import ClusterProtocol
 import Scheduling
 import SimulatedHosts
 import Testing

@@ -1,8 +1,8 @@
+import BINCluster
 import BINFormats
 import BINMember
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Foundation
 import ManagementProtocol
 import Scheduling

@@ -1,3 +1,4 @@
+import BINCluster
 import BINFormats
 import BINMember
 import BINMessages
@@ -5,7 +6,6 @@ import BINReplica
 import BINSimulation
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import Scheduling

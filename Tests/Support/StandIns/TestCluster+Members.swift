@@ -1,7 +1,7 @@
+import BINCluster
 package import BINMessages
 package import BINNode
 import BINWire
-import ClusterProtocol
 import Logging
 package import OpenSIPSBIN
 

@@ -1,10 +1,10 @@
+import BINCluster
 import BINConformance
 import BINMessages
 import BINNode
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import Synchronization
@@ -47,7 +47,7 @@ struct OwnNode {
         replicated.profiles = [
             ProfileDefinition("calls", hasValues: false), ProfileDefinition("caller", hasValues: true),
         ]
-        let replica = LiveReplica(standingIn: replicated)
+        let replica = LiveReplica(replicated)
         let modules = replica.handlers + ModuleHandlers(release: release).all
         member.capabilities += modules.map { module in
             var capability = CapabilityConfiguration(WireName(module.capability))

@@ -1,9 +1,9 @@
+import BINCluster
 import BINConformance
 import BINGossip
 import BINMessages
 import BINNode
 import BINWire
-import ClusterProtocol
 import Foundation
 import Logging
 import TestSupport

@@ -1,4 +1,5 @@
 import BINFormats
+import BINHTTPClient
 import BINWeb
 import BINWire
 import Foundation

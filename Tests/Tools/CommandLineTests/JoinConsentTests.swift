@@ -1,8 +1,8 @@
+import BINCluster
 import BINManagement
 import BINMessages
 import BINNode
 import BINWire
-import ClusterProtocol
 import Foundation
 import LibC
 import Logging

@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINManagement
 import BINWeb
 import BINWire

@@ -1,7 +1,7 @@
 import ArgumentParser
 import BINAnalysis
+import BINCluster
 import BINFormats
-import ClusterProtocol
 import Foundation
 import Testing
 

@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINWire
 package import LibC
 import ManagementProtocol
 package import ServerFacts

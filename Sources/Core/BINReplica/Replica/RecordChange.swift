@@ -21,13 +21,6 @@ public enum RecordChange: Sendable {
 }
 
 extension ReplicaChange {
-    /// The contact that was inserted or changed; nil for all other changes.
-    package var changedContact: ContactHandle? {
-        switch (subject, action) {
-        case (.contact(let handle, _), .inserted), (.contact(let handle, _), .updated): handle
-        default: nil
-        }
-    }
 }
 
 extension Replica {

@@ -1,7 +1,7 @@
 import BINCapture
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 
 extension ClusterObserver {
     /// The sender of a packet, and the way that it took.

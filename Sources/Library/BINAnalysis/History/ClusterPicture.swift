@@ -1,7 +1,7 @@
 public import BINCapture
+public import BINCluster
 public import BINMessages
 import BINWire
-public import ClusterProtocol
 import ManagementProtocol
 import ServerFacts
 

@@ -1,7 +1,7 @@
+import BINCluster
 package import BINMessages
 package import BINReplica
 import BINWire
-import ClusterProtocol
 
 extension ClusterNode {
     /// Sends contacts or dialogs to nodes that have lost them, and waits for their confirmations.

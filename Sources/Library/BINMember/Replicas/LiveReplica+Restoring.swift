@@ -1,7 +1,7 @@
+import BINCluster
 public import BINMessages
 import BINReplica
 import BINWire
-import ClusterProtocol
 
 /// The result of ``LiveReplica/restore(_:over:)``.
 public struct RestoredContacts: Sendable {

@@ -1,20 +1,20 @@
-public import BINMessages
-public import BINReplica
+import BINCluster
+package import BINMessages
+package import BINReplica
 import BINTransport
 package import BINWire
-import ClusterProtocol
 import Scheduling
-public import ServiceLifecycle
+package import ServiceLifecycle
 import Synchronization
 
-/// A replica of the data in a cluster, which a ``ClusterNode`` keeps up to date. It also serves syncs to other nodes.
+/// The data of a stand-in for a server, which a ``ClusterNode`` keeps up to date. It also serves syncs to other nodes.
 ///
 /// Like a server, it does not notice the changes that it misses while a link is down. `Cluster` of `OpenSIPSBIN` does.
 ///
 /// The node waits while the replica is read. For longer work, use `snapshot()`.
-public final class LiveReplica: Service, ReadableReplica {
+package final class LiveReplica: Service {
     /// Called after each applied packet and each removal of expired data. The replica does not change during the call.
-    public typealias Observer = @Sendable (borrowing Replica, borrowing ReplicaChanges) -> Void
+    package typealias Observer = @Sendable (borrowing Replica, borrowing ReplicaChanges) -> Void
 
     private struct State {
         var replica: Replica
@@ -27,19 +27,8 @@ public final class LiveReplica: Service, ReadableReplica {
     private let releases: [Int32: Release]
     let release: Release
 
-    /// Creates an empty replica.
     /// - Parameter releases: the releases of nodes whose release differs from `configuration.release`.
-    @available(*, deprecated, message: "it does not notice missed changes: use Cluster of OpenSIPSBIN")
-    public convenience init(
-        _ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil
-    ) {
-        self.init(standingIn: configuration, releases: releases, observer: observer)
-    }
-
-    /// Creates the replica of a stand-in for a server.
-    package init(
-        standingIn configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil
-    ) {
+    package init(_ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil) {
         state = Mutex(State(replica: Replica(configuration)))
         release = configuration.release
         self.releases = releases
@@ -47,31 +36,34 @@ public final class LiveReplica: Service, ReadableReplica {
     }
 
     /// The handlers for contacts, dialogs, profile counters and rate-limit pipes. Pass them to the ``ClusterNode``.
-    public var handlers: [any CapabilityHandler] {
+    package var handlers: [any CapabilityHandler] {
         Set(ClusterRecord.Kind.allCases.map { $0.capability(in: release) }).sorted().map {
             Handler(capability: $0, replica: self)
         }
     }
 
     /// Calls `body` with the replica. The node cannot apply packets until `body` returns.
-    public func read<Result, Failure: Error>(
+    package func read<Result, Failure: Error>(
         _ body: (borrowing Replica) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         try state.withLock { state throws(Failure) in try body(state.replica) }
     }
 
+    /// Returns a copy of the replica, which does not change any more.
+    package func snapshot() -> Replica { read { copy $0 } }
+
     /// Changes the replica, for example the counters of this node. The node cannot apply packets until `body` returns.
-    public func change<Result, Failure: Error>(
+    package func change<Result, Failure: Error>(
         _ body: (inout Replica) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
         try state.withLock { state throws(Failure) in try body(&state.replica) }
     }
 
     /// The current time, for functions of ``BINReplica/Replica``.
-    public var now: ReplicaTime { ReplicaTime(milliseconds: NodeClock.unixMilliseconds) }
+    package var now: ReplicaTime { ReplicaTime(milliseconds: NodeClock.unixMilliseconds) }
 
     /// Removes expired data every second, until the task is cancelled or a graceful shutdown begins.
-    public func run() async {
+    package func run() async {
         await cancelWhenGracefulShutdown {
             while !Task.isCancelled {
                 self.advance()

@@ -1,6 +1,6 @@
+package import BINCluster
 package import BINTransport
 package import BINWire
-package import ClusterProtocol
 import Synchronization
 
 package struct OutgoingPacket: Sendable {

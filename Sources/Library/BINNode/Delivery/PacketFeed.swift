@@ -1,6 +1,6 @@
+import BINCluster
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// Sends the packets of a ``PacketSupply`` over a ``DeliveryRoute``, each when it is due.

@@ -1,8 +1,9 @@
+import BINCluster
 public import BINFailover
 import BINGossip
+public import BINManagement
 public import BINMessages
 package import BINWire
-import ClusterProtocol
 public import Logging
 import Scheduling
 public import ServiceLifecycle

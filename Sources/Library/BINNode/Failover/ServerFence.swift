@@ -1,3 +1,4 @@
+public import BINManagement
 public import BINMessages
 import Scheduling
 

@@ -1,8 +1,8 @@
+import BINCluster
 import BINGossip
 import BINMessages
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 public import ServiceLifecycle
 

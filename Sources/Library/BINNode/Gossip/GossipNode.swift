@@ -1,8 +1,8 @@
+import BINCluster
 public import BINGossip
 public import BINMessages
 public import BINTransport
 import BINWire
-import ClusterProtocol
 public import Logging
 import NIOCore
 package import Scheduling

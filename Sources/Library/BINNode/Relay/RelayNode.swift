@@ -1,8 +1,8 @@
+import BINCluster
 import BINMessages
 public import BINRelay
 import BINReplica
 import BINWire
-import ClusterProtocol
 import Logging
 import Scheduling
 public import ServiceLifecycle

@@ -1,9 +1,9 @@
+import BINCluster
 import BINMessages
 import BINRelay
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Synchronization
 
 /// A relay that several tasks use.

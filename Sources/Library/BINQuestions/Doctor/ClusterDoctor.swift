@@ -1,12 +1,12 @@
 public import BINAnalysis
 import BINCapture
+import BINCluster
 public import BINManagement
 public import BINMember
 public import BINMessages
 package import BINReplica
 package import BINSources
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// Observes a live cluster: as a member without data, and through the management interfaces of its servers.

@@ -1,11 +1,11 @@
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINManagement
 import BINMember
 import BINMessages
 package import BINSources
 package import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import Scheduling
 

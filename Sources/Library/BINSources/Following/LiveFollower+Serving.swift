@@ -1,7 +1,7 @@
+import BINCluster
 import BINMember
 import BINMessages
 package import BINReplica
-import ClusterProtocol
 
 // Other nodes can sync from the copy of a follower, through a `MemberSource`.
 

@@ -1,9 +1,9 @@
+package import BINCluster
 package import BINFormats
 package import BINManagement
 package import BINMessages
 package import BINReplica
 import BINWire
-package import ClusterProtocol
 package import ManagementProtocol
 package import ServerFacts
 

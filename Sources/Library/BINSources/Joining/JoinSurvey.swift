@@ -1,8 +1,8 @@
+package import BINCluster
 package import BINFormats
 package import BINManagement
 import BINMessages
 import BINWire
-package import ClusterProtocol
 package import ManagementProtocol
 import ServerFacts
 

@@ -1,4 +1,4 @@
-package import ClusterProtocol
+package import BINCluster
 import LibC
 
 extension MemberConfiguration {

@@ -1,9 +1,9 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// The part of a ``MemberSource`` that its node calls in order with the packets: it finds the changes and the gaps.

@@ -1,8 +1,8 @@
+import BINCluster
 import BINManagement
 import BINMember
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 extension MemberSource {

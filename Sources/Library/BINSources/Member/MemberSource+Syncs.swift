@@ -1,10 +1,10 @@
+import BINCluster
 import BINManagement
 import BINMember
 import BINMessages
 import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 import ServerFacts
 

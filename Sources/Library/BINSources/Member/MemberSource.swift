@@ -1,10 +1,10 @@
 import BINCapture
+package import BINCluster
 import BINManagement
 package import BINMember
 package import BINMessages
 package import BINReplica
 package import BINWire
-package import ClusterProtocol
 import Logging
 import Scheduling
 import ServerFacts

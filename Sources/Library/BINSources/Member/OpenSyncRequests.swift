@@ -1,5 +1,5 @@
+import BINCluster
 import BINMessages
-import ClusterProtocol
 import Scheduling
 
 /// The requests for a sync that donors have not begun to answer. Each can occupy a worker of its server (GU-10).

@@ -1,9 +1,9 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 import BINSources
 import BINWire
-import ClusterProtocol
 
 extension Publisher {
     private typealias Step = (action: ContactPublisher.Action, contact: Contact)

@@ -1,10 +1,10 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Logging
 import Scheduling
 

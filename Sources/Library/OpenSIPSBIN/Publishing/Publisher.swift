@@ -1,10 +1,10 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// The member through which a program publishes, and the nodes that it sends to.

@@ -1,3 +1,4 @@
+import BINCluster
 import BINFormats
 import BINHTTPClient
 import BINManagement
@@ -7,7 +8,6 @@ import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOHTTP1
 

@@ -1,8 +1,8 @@
+import BINCluster
 import BINMember
 import BINReplica
 import BINSources
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// Keeps the gateways and the cache that members hear of, and passes signals to any number of loops.

@@ -1,10 +1,10 @@
+import BINCluster
 import BINHTTPClient
 import BINMember
 import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import NIOHTTP1
 import Scheduling
 

@@ -1,9 +1,9 @@
+import BINCluster
 import BINMember
 public import BINMessages
 public import BINReplica
 import BINTransport
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// Stand-ins for OpenSIPS servers, for the tests of a program. They speak the real protocol on loopback addresses.

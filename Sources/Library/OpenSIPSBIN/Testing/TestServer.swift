@@ -1,8 +1,8 @@
+import BINCluster
 import BINMember
 import BINMessages
 import BINReplica
 import BINWire
-import ClusterProtocol
 import Logging
 
 /// One stand-in for a server: a member that keeps, serves and broadcasts all kinds of records.
@@ -29,7 +29,7 @@ struct TestServer: Sendable {
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger.logLevel = .critical
         id = own.node
-        replica = LiveReplica(standingIn: ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
+        replica = LiveReplica(ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
         node = try ClusterNode(configuration, handlers: replica.handlers)
     }
 

@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINAnalysis
+import BINCluster
 import BINGossip
 import BINHealing
 import BINManagement
@@ -12,7 +13,6 @@ import BINReplica
 import BINServices
 import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOHTTP1
 import OpenSIPSBIN

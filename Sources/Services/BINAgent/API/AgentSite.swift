@@ -2,6 +2,7 @@ import AgentOperations
 import AgentProtocol
 import BINFormats
 import BINHTTPClient
+import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices

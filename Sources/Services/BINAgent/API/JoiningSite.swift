@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINFormats
+import BINHTTPClient
 import BINManagement
 import BINMember
 import BINQuestions

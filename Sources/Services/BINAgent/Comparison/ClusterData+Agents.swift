@@ -36,7 +36,7 @@ extension ClusterData {
         guard let node = nodes.first else { return found }
         let isContact = search.kind == .contact
         found.hasFlagBits =
-            isContact && search.readsFlagBits && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
+            isContact && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
         let release = found.release
         let hasFlagNames = !found.hasFlagBits
         var contents = try ChunkContents(for: release)

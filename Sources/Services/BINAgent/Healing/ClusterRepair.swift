@@ -1,5 +1,6 @@
 import AgentProtocol
 package import BINCapture
+import BINCluster
 package import BINHealing
 package import BINManagement
 import BINMember
@@ -8,7 +9,6 @@ import BINReplica
 package import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
 import Scheduling

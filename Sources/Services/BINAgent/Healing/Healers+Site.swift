@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINHTTPClient
 import BINHealing
 import BINManagement
 import BINMember

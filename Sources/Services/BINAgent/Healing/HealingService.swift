@@ -1,4 +1,5 @@
 import AgentProtocol
+import BINCluster
 import BINHealing
 import BINManagement
 import BINMember
@@ -8,7 +9,6 @@ import BINServices
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import NIOPosix
 import Scheduling
 

@@ -1,4 +1,5 @@
 import BINCapture
+import BINCluster
 import BINHealing
 import BINManagement
 import BINMember
@@ -7,7 +8,6 @@ import BINProvisioning
 import BINReplica
 import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import Scheduling
 

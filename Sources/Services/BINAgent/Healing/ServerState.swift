@@ -1,4 +1,5 @@
 import AgentProtocol
+import BINCluster
 import BINHealing
 import BINManagement
 import BINMessages
@@ -7,7 +8,6 @@ import BINReplica
 import BINServices
 import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import ServerFacts
 

@@ -2,6 +2,7 @@ import AgentOperations
 import AgentProtocol
 import BINAnalysis
 import BINFormats
+import BINHTTPClient
 import BINManagement
 import BINMember
 import BINServices

@@ -4,6 +4,7 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINGossip
+import BINHTTPClient
 import BINManagement
 import BINMessages
 import BINNode

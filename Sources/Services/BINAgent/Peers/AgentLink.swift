@@ -167,7 +167,6 @@ final class AgentLink: Sendable {
         var request = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
         request.cluster = gossip.settings.cluster
         request.run = run
-        if case .askReport = content { request.inflates = true }
         let message = request
         let bytes: [UInt8]
         do { bytes = try message.encoded() } catch { throw .fault(error) }

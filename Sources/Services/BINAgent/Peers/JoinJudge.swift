@@ -1,4 +1,5 @@
 import AgentProtocol
+import BINCluster
 import BINFormats
 import BINManagement
 import BINMember
@@ -7,7 +8,6 @@ import BINQuestions
 import BINServices
 import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOHTTP1
 import Scheduling

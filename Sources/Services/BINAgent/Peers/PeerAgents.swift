@@ -296,15 +296,14 @@ final class PeerAgents: Sendable {
             let peer = AgentLink.Peer(node: id, url: host.url)
             let ownReading = own.report.readingAge.map { uptime - $0 }
             let otherReading = host.readAt
-            let routes = kind == .contact && host.report.comparesRoutes
-            var walk = DigestWalk(try await own.digest(of: kind).covering(routes: routes))
+            var walk = DigestWalk(try await own.digest(of: kind))
             duration = uptime - start
             while case let questions = walk.questions, !questions.isEmpty {
                 guard
                     case .compared(let answers) = try await link.ask(
-                        peer, .compare(kind, questions, routes: routes), within: .seconds(5))
+                        peer, .compare(kind, questions), within: .seconds(5))
                 else { throw AgentFault.malformed }
-                try walk.take(answers, comparing: await own.digest(of: kind).covering(routes: routes))
+                try walk.take(answers, comparing: await own.digest(of: kind))
                 duration = uptime - start
             }
             let readAt = [ownReading, otherReading].compactMap(\.self).min()

@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINAnalysis
+import BINCluster
 import BINManagement
 import BINMember
 import BINQuestions
@@ -7,7 +8,6 @@ import BINReplica
 import BINServices
 import BINSources
 import BINTransport
-import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
 import Scheduling

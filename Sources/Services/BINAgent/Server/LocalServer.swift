@@ -1,7 +1,9 @@
 import AgentProtocol
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINFormats
+import BINHTTPClient
 import BINHealing
 import BINManagement
 import BINMember
@@ -13,7 +15,6 @@ import BINSources
 import BINTransport
 import BINWeb
 import BINWire
-import ClusterProtocol
 import LibC
 import ManagementProtocol
 import NIOHTTP1
@@ -84,7 +85,6 @@ final class LocalServer: SourceObserver {
         var report = HostReport()
         report.host = Self.name
         report.site = site
-        report.comparesRoutes = true
         known = SharedValue(report)
         self.node = node
         self.console = console
@@ -276,8 +276,8 @@ final class LocalServer: SourceObserver {
             case .askReading:
                 if logs.isUsed { replica.requestCheck() }
                 return .report(report)
-            case .compare(let kind, let questions, let routes):
-                let answers = try await digest(of: kind).covering(routes: routes).answers(to: questions)
+            case .compare(let kind, let questions):
+                let answers = try await digest(of: kind).answers(to: questions)
                 if answers.contains(where: { $0 != .equal }) { differences.ring() }
                 return .compared(answers)
             case .search(let question): return .found(try await search(question))

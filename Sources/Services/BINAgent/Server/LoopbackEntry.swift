@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINSources
-import ClusterProtocol
 import ManagementProtocol
 
 /// Decides from the listings of a server, and from verdicts, when its loopback node may come up (GU-9, GU-14, GU-16).

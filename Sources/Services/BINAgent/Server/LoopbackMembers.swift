@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINCapture
+import BINCluster
 import BINHealing
 import BINManagement
 import BINMember
@@ -8,7 +9,6 @@ import BINReplica
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import Scheduling
 

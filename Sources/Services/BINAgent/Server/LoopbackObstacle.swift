@@ -1,4 +1,4 @@
-import ClusterProtocol
+import BINCluster
 import ManagementProtocol
 
 /// The reason why the member of an agent misses changes of its server. Its description is a phrase after "because".

@@ -1,7 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINHTTPClient
+package import BINHTTPClient
 import BINReplica
 package import BINWeb
 import NIOCore

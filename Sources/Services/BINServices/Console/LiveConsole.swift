@@ -1,5 +1,6 @@
 package import BINAnalysis
 package import BINCapture
+import BINCluster
 import BINFormats
 import BINMember
 import BINMessages
@@ -8,7 +9,6 @@ package import BINQuestions
 import BINSources
 import BINWeb
 import BINWire
-import ClusterProtocol
 import Scheduling
 
 /// The present records of a ``LiveConsole``.

@@ -1,3 +1,4 @@
+import BINCluster
 import BINGossip
 import BINManagement
 import BINMember
@@ -6,7 +7,6 @@ import BINNode
 package import BINProvisioning
 import BINTransport
 import BINWire
-import ClusterProtocol
 import LibC
 import ManagementProtocol
 import Scheduling

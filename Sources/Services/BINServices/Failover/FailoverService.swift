@@ -1,11 +1,14 @@
+import BINCluster
+import BINEtcd
 import BINFailover
 import BINGossip
+package import BINHTTPClient
+package import BINManagement
 import BINMessages
 package import BINNode
 package import BINProvisioning
 package import BINWeb
 import BINWire
-import ClusterProtocol
 import LibC
 package import Logging
 package import ServiceLifecycle

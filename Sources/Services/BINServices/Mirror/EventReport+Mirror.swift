@@ -6,7 +6,7 @@ import BINWeb
 import BINWire
 
 extension EventReport {
-    init(_ status: Mirror.Status, _ there: MirroredCounts) {
+    init(_ status: MirrorStatus, _ there: MirroredCounts) {
         let counts = there.counts.map { $0.count.counted(String($0.name.dropLast())) }.joined(separator: ", ")
         let synced = RecordKind.allCases.filter(status.synced.contains).map(\.followed.capability)
         self.init(

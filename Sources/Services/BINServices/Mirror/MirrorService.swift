@@ -1,3 +1,4 @@
+import BINCluster
 import BINMember
 package import BINMessages
 import BINMirror
@@ -7,7 +8,6 @@ import BINReplica
 package import BINSources
 package import BINStore
 package import BINWeb
-import ClusterProtocol
 import Metrics
 import Scheduling
 import ServiceLifecycle
@@ -62,7 +62,7 @@ package struct MirrorService: Sendable {
     }
 
     /// The progress of the mirror; nil without a store.
-    package var status: Mirror.Status? { mirror?.status }
+    package var status: MirrorStatus? { mirror?.status }
 
     /// Opens the store, and returns the part that writes to it. The source is a part of its own.
     /// - Parameter location: nil to keep the records only in memory.
@@ -114,10 +114,10 @@ package struct MirrorService: Sendable {
     private func report(to output: any EventOutput) async throws {
         let metrics = MirrorMetrics()
         let lost = Gauge(label: "bin_mirror_contacts_lost")
-        var last: (status: Mirror.Status, sequence: UInt64, counts: [Int]) = (Mirror.Status(), 0, [0, 0, 0, 0])
+        var last: (status: MirrorStatus, sequence: UInt64, counts: [Int]) = (MirrorStatus(), 0, [0, 0, 0, 0])
         while true {
             try await Task.wait(for: .seconds(1))
-            let status = status ?? Mirror.Status()
+            let status = status ?? MirrorStatus()
             let (counts, sequence) = follower.act { (MirroredCounts($0.replica), $0.replica.sequence) }
             metrics.record(status, counts)
             lost.record(mirror?.lostContacts ?? 0)

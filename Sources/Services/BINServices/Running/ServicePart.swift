@@ -1,3 +1,4 @@
+package import BINHTTPClient
 import BINTransport
 package import BINWeb
 package import Scheduling

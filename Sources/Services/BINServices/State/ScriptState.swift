@@ -1,5 +1,5 @@
 import BINGossip
-import BINManagement
+package import BINManagement
 import BINMember
 import BINMessages
 package import BINNode

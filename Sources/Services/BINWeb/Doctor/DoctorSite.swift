@@ -1,7 +1,7 @@
 public import BINAnalysis
 package import BINCapture
 import BINFormats
-import BINHTTPClient
+public import BINHTTPClient
 import Metrics
 import NIOHTTP1
 import Synchronization

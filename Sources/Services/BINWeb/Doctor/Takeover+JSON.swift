@@ -12,7 +12,6 @@ extension Takeover {
         ]
     }
 
-    /// An earlier agent tells no outlook.
     package init?(json: JSONValue) {
         func list(_ name: String) -> [String] { (json[name]?.array ?? []).compactMap(\.string) }
         guard let node = json["node"]?.int32 else { return nil }

@@ -1,7 +1,7 @@
 import BINFailover
 package import BINFormats
 import BINGossip
-import BINHTTPClient
+public import BINHTTPClient
 import BINMessages
 public import BINNode
 import BINWire

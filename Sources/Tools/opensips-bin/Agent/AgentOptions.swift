@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINAgent
+import BINCluster
 import BINFormats
 import BINGossip
 import BINHealing
@@ -11,7 +12,6 @@ import BINSources
 import BINStore
 import BINWeb
 import BINWire
-import ClusterProtocol
 import LibC
 
 extension RestoreScope: ExpressibleByArgument {}

@@ -35,7 +35,7 @@ struct StatusCommand: AsyncParsableCommand {
         let (verdict, status): (String, Int32) =
             state.findings.contains { $0.severity > .notice }
             ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
-        // A witness, and an earlier agent, have no list of leases.
+        // A witness has no list of leases.
         let leases = (try? await agent.client(isQuiet: true).object(.listLeases))?["leases"]?.array ?? []
         let upgrade = await upgrade(in: state, isHealthy: status == 0)
         let output = OutputBuffer()

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINCluster
 import BINNode
 import BINProvisioning
-import ClusterProtocol
 
 struct TimeoutArguments: ParsableArguments {
     @Option(

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINCluster
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 import LibC
 
 /// The configuration file that describes a cluster and this node.

@@ -46,18 +46,7 @@ struct DiffCommand: Joining {
         get throws { try SourceChoice([], servers, membership, for: .comparison, timeout: waiting.timeout) }
     }
 
-    /// The former name of the first `--from`.
-    @Option(name: .customLong("a"), help: .hidden)
-    private var first: String?
-
-    /// The former name of the second `--from`.
-    @Option(name: .customLong("b"), help: .hidden)
-    private var second: String?
-
-    mutating func validate() throws {
-        membership.neighbours += [first.take(), second.take()].compactMap { $0 }
-        try choice.check()
-    }
+    func validate() throws { try choice.check() }
 
     func run() async throws {
         try await choice.ask { source in

@@ -1,10 +1,10 @@
 import ArgumentParser
 import BINAgent
+import BINCluster
 import BINFormats
 import BINManagement
 import BINProvisioning
 import BINSources
-import ClusterProtocol
 
 /// The check before a command joins a cluster (GU-16).
 struct JoinCheck {

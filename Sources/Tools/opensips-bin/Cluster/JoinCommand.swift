@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINCluster
 import BINFormats
 import BINMessages
 import BINNode
@@ -7,7 +8,6 @@ import BINServices
 import BINSources
 import BINTransport
 import BINWeb
-import ClusterProtocol
 
 struct JoinCommand: Joining {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINCluster
 import BINFormats
 import BINMessages
 import BINNode
@@ -6,7 +7,6 @@ import BINProvisioning
 import BINServices
 import BINWeb
 import BINWire
-import ClusterProtocol
 import LibC
 import NIOPosix
 
@@ -19,10 +19,6 @@ struct MembershipArguments: ParsableArguments {
             then /etc/opensips-bin/config.yaml. See help join.
             """, valueName: "cluster-file"))
     var file: String?
-
-    /// The former name of `--config`.
-    @Option(name: .customLong("provision"), help: .hidden)
-    var provision: String?
 
     @Option(help: "The id of the cluster (default: those of the asked servers, otherwise 1).")
     var cluster: Int32?
@@ -41,10 +37,6 @@ struct MembershipArguments: ParsableArguments {
             --mi and --listen together take the nodes from that server.
             """, valueName: "id=url"))
     var neighbours: [String] = []
-
-    /// The former name of `--from`.
-    @Option(name: .customLong("neighbour"), help: .hidden)
-    private var formerNeighbours: [String] = []
 
     @Option(
         name: .shortAndLong,
@@ -72,10 +64,10 @@ struct MembershipArguments: ParsableArguments {
     @OptionGroup var log: LogArguments
 
     /// Whether the command line asks for a live cluster.
-    var isRequested: Bool { file != nil || provision != nil || !neighbours.isEmpty }
+    var isRequested: Bool { file != nil || !neighbours.isEmpty }
 
     /// The path of the configuration file; nil if there is none.
-    var path: String? { file ?? provision ?? ClusterFile.standard }
+    var path: String? { file ?? ClusterFile.standard }
 
     /// The reason why a command cannot join a cluster.
     static let missing = """
@@ -85,7 +77,6 @@ struct MembershipArguments: ParsableArguments {
 
     /// Checks the options only if some are given. Commands that read a capture or a store need none.
     mutating func validate() throws {
-        neighbours += exchange(&formerNeighbours, with: [])
 
         if let retry, !(1...86_400).contains(retry) {
             throw ValidationError("--retry is a number of seconds from 1 to 86400")

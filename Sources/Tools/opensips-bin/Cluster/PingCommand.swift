@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINCluster
 import BINFormats
 import BINNode
-import ClusterProtocol
 
 struct PingCommand: Joining, JoinsBriefly {
     static let configuration = CommandConfiguration(

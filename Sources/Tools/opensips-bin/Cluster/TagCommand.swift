@@ -1,11 +1,11 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINFormats
 import BINMessages
 import BINNode
 import BINQuestions
-import ClusterProtocol
 import LibC
 
 struct TagCommand: AsyncParsableCommand {
@@ -51,13 +51,7 @@ struct TagListCommand: AsyncParsableCommand {
     @Option(help: "Seconds to wait for announcements.")
     var seconds = 3
 
-    /// The former name of `--seconds`.
-    @Option(name: .customLong("wait"), help: .hidden)
-    private var wait: Int?
-
-    mutating func validate() throws {
-        seconds = wait ?? seconds
-
+    func validate() throws {
         try choice.check()
         if !files.isEmpty, membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")

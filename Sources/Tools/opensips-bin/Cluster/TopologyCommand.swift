@@ -42,13 +42,7 @@ struct TopologyCommand: Joining {
     @Flag(help: "Print one JSON object per cluster.")
     var json = false
 
-    /// The former name of `--seconds`.
-    @Option(name: .customLong("wait"), help: .hidden)
-    private var wait: Int?
-
-    mutating func validate() throws {
-        seconds = wait ?? seconds
-
+    func validate() throws {
         if dot, json { throw ValidationError("--dot and --json cannot be combined") }
         if !files.isEmpty, membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")

@@ -107,17 +107,7 @@ struct ConformanceCommand: AsyncParsableCommand {
         return only.isEmpty ? all : all.filter { only.contains($0.id) || only.contains($0.group.rawValue) }
     }
 
-    /// The former name of `--id`.
-    @Option(name: .customLong("as-node"), help: .hidden)
-    private var asNode: Int32?
-
-    /// The former name of `--random-seed`.
-    @Option(name: .customLong("seed"), help: .hidden)
-    private var formerSeed: UInt64?
-
-    mutating func validate() throws {
-        (node, seed) = (node ?? asNode, seed ?? formerSeed)
-
+    func validate() throws {
         for name in only where !ConformanceCase.all.contains(where: { $0.id == name || $0.group.rawValue == name }) {
             throw ValidationError("there is no case or group '\(name)'; --list prints them")
         }

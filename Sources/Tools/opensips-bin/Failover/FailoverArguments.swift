@@ -13,14 +13,7 @@ struct FailoverArguments: ParsableArguments {
         help: ArgumentHelp(
             "The file with the servers and tags. May be repeated with --witness, for several clusters.",
             valueName: "failover-file"))
-    private var files: [String] = []
-
-    /// The former name of `--plan`.
-    @Option(name: .customLong("config"), help: .hidden)
-    private var config: [String] = []
-
-    /// The paths of the files with the servers and tags.
-    var plans: [String] { files + config }
+    var plans: [String] = []
 
     @Option(help: "The id of this node in the file.")
     var id: Int32

@@ -1,11 +1,11 @@
 import ArgumentParser
+import BINCluster
 import BINHTTPClient
 import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
 import BINWire
-import ClusterProtocol
 import LibC
 import ManagementProtocol
 

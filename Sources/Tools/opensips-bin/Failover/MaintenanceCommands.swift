@@ -192,7 +192,7 @@ extension AgentCall {
         }
     }
 
-    /// Returns the id of the node that an order is about; nil if the program is a failover process or an earlier agent.
+    /// Returns the id of the node that an order is about; nil if the program is a failover process.
     /// - Parameter named: nil for the node of the agent.
     fileprivate func plannedNode(_ named: String?, needsAgent: Bool) async throws -> String? {
         let own: JSONValue?
@@ -200,7 +200,7 @@ extension AgentCall {
             guard needsAgent || named == nil else { return nil }
             guard (try? await object(.getFailover)) != nil else { throw error }
             throw CommandFailure(
-                "name the node, and leave out --reason and --for: http://\(call.server) is not an agent of this version"
+                "name the node, and leave out --reason and --for: http://\(call.server) is not an agent"
             )
         }
         guard let text = named ?? own?.int32.map(String.init) else {

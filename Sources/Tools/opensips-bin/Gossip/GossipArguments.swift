@@ -1,9 +1,9 @@
 import ArgumentParser
+import BINCluster
 import BINGossip
 import BINNode
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 
 struct GossipArguments: ParsableArguments {
     @Option(help: "The id of the cluster.")
@@ -25,10 +25,6 @@ struct GossipArguments: ParsableArguments {
             valueName: "id=url"))
     private var members: [String] = []
 
-    /// The former name of `--from`. Its values have no id.
-    @Option(name: .customLong("neighbour"), help: .hidden)
-    private var neighbours: [String] = []
-
     @Option(help: "The file in which this node remembers members, votes and its generation over restarts.")
     var memory: String?
 
@@ -49,9 +45,7 @@ struct GossipArguments: ParsableArguments {
     func member() throws -> GossipConfiguration {
         guard cluster > 0, id > 0 else { throw ValidationError("--cluster and --id must be above 0") }
         var member = GossipConfiguration(cluster: cluster, node: id, url: try BINEndpoint(nodeArgument: listen))
-        member.neighbours =
-            try members.map { try Provisioning().node(named: $0).url }
-            + neighbours.map { try BINEndpoint(nodeArgument: $0) }
+        member.neighbours = try members.map { try Provisioning().node(named: $0).url }
         try duties.apply(to: &member)
         return member
     }

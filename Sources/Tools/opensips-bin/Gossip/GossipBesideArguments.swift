@@ -1,10 +1,10 @@
 import ArgumentParser
+import BINCluster
 import BINGossip
 import BINNode
 import BINServices
 import BINWeb
 import BINWire
-import ClusterProtocol
 
 /// The options that let the command `join` also take part in the gossip.
 struct GossipBesideArguments: ParsableArguments {

@@ -29,10 +29,6 @@ struct StateGetCommand: AsyncParsableCommand {
     @Option(help: "Print only the state of this node.")
     var node: Int32?
 
-    /// The former name of `--node`.
-    @Option(name: .customLong("of"), help: .hidden)
-    private var formerNode: Int32?
-
     @OptionGroup var selection: SelectionArguments
 
     @OptionGroup var member: RunningMemberArguments
@@ -41,7 +37,6 @@ struct StateGetCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let node = node ?? formerNode
         let path = selection.target(GossipRoute.state, [("node", node.map { "\($0)" }), ("key", key)])
         let entries = try await member.client.object(path)["state"]?.array ?? []
         if key != nil, node != nil, !json {

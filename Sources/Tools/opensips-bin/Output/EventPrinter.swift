@@ -1,5 +1,6 @@
 import BINAnalysis
 import BINCapture
+import BINCluster
 import BINFormats
 import BINMessages
 import BINNode
@@ -7,7 +8,6 @@ import BINServices
 import BINTransport
 import BINWeb
 import BINWire
-import ClusterProtocol
 import Synchronization
 
 /// Prints events and received packets immediately. Several tasks can use one printer at the same time.

@@ -1,10 +1,10 @@
 import ArgumentParser
+import BINCluster
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINServices
 import BINWire
-import ClusterProtocol
 
 struct RelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,10 +1,10 @@
 import ArgumentParser
+import BINCluster
 import BINFormats
 import BINMessages
 import BINProvisioning
 import BINRelay
 import BINWire
-import ClusterProtocol
 
 struct RelayPlanCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -29,16 +29,6 @@ struct RelayPlanCommand: ParsableCommand {
     @Argument(help: "The release that they will run.", transform: Release.init(argument:))
     var second: Release?
 
-    // The former names of the arguments.
-    @Option(help: .hidden, transform: Release.init(argument:))
-    var from: Release?
-
-    @Option(help: .hidden, transform: Release.init(argument:))
-    var to: Release?
-
-    @Option(help: .hidden)
-    var provision: String?
-
     @Option(help: ArgumentHelp("The file of the relay: YAML or JSON.", valueName: "cluster-file"))
     var config: String?
 
@@ -50,7 +40,7 @@ struct RelayPlanCommand: ParsableCommand {
     }
 
     private func releases() throws -> (Release, Release) {
-        guard let from = first ?? self.from, let to = second ?? self.to else {
+        guard let from = first, let to = second else {
             throw ValidationError("two releases are needed: the present and the future one, such as 3.4.18 3.6.8")
         }
         guard from < to else {
@@ -61,7 +51,7 @@ struct RelayPlanCommand: ParsableCommand {
 
     func run() throws {
         let (from, to) = try releases()
-        let plan = UpgradePlan(from: from, to: to, cluster: try (config ?? provision).map(cluster))
+        let plan = UpgradePlan(from: from, to: to, cluster: try config.map(cluster))
         let output = OutputBuffer()
         if json { output.append(line: plan.json) } else { output.append(PlanText(plan).text.printableLines) }
         output.flush()

@@ -6,6 +6,7 @@ import BINMessages
 import BINReplica
 import BINServices
 import BINStore
+import BINWire
 
 struct TimelineCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 
 struct NodeArguments: ParsableArguments {
     @Option(help: "The cluster id to put into the packets.")
@@ -30,13 +30,7 @@ struct NodeArguments: ParsableArguments {
 
     @Flag(help: JoinCheck.help) var allowDialogSync = false
 
-    /// The former name of `--id`.
-    @Option(name: .customLong("node-id"), help: .hidden)
-    private var formerID: Int32?
-
-    mutating func validate() throws {
-        nodeId = nodeId ?? formerID
-
+    func validate() throws {
         for id in [cluster, nodeId, toNode].compactMap({ $0 }) where id < 1 {
             throw ValidationError("'\(id)' is not an id: ids are 1 or more")
         }

@@ -78,13 +78,7 @@ struct SendContactCommand: AsyncParsableCommand {
     @Option(help: "The number of contacts.")
     var count = 1
 
-    /// The former name of `--call-id`.
-    @Option(name: .customLong("callid"), help: .hidden)
-    private var formerCallID: String?
-
-    mutating func validate() throws {
-        callid = callid ?? formerCallID
-
+    func validate() throws {
         _ = try nodes.routing()
         guard count > 0 else { throw ValidationError("--count must be above 0") }
         if let q, !(0...1).contains(q) { throw ValidationError("--q must be from 0 to 1") }

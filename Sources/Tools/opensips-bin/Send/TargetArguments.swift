@@ -40,16 +40,11 @@ struct TargetArguments: ParsableArguments {
 
     @OptionGroup var log: LogArguments
 
-    /// The former name of `--bind`.
-    @Option(name: .customLong("from"), help: .hidden)
-    private var formerBind: String?
-
     /// The timeout for the first connection, in seconds.
     @Option(help: .hidden)
     private var connectTimeout: Int?
 
-    mutating func validate() throws {
-        bind = bind ?? formerBind
+    func validate() throws {
         guard (1...86_400).contains(connectTimeout ?? 1) else {
             throw ValidationError("--connect-timeout is a number of seconds from 1 to 86400")
         }

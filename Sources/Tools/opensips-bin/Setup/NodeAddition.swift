@@ -1,10 +1,10 @@
 import BINAgent
 import BINCapture
+import BINCluster
 import BINFormats
 import BINHTTPClient
 import BINSources
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOHTTP1
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINCluster
 import BINFormats
 import BINManagement
 import BINMessages
@@ -6,7 +7,6 @@ import BINProvisioning
 import BINSources
 import BINTransport
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 import NIOCore
 

@@ -39,13 +39,7 @@ struct CaptureArguments: ParsableArguments {
             """)
     var ownSocket: [String] = []
 
-    /// The former name of the argument.
-    @Option(name: .customLong("capture"), help: .hidden)
-    private var namedFiles: [String] = []
-
-    mutating func validate() throws {
-        capture += exchange(&namedFiles, with: [])
-
+    func validate() throws {
         let options = [
             ("--node", node != nil), ("--at", at != nil), ("--since", since != nil),
             ("--own-socket", !ownSocket.isEmpty),

@@ -1,9 +1,9 @@
 import ArgumentParser
+import BINCluster
 import BINManagement
 import BINProvisioning
 import BINReplica
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 
 extension SourceChoice {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINCapture
+import BINCluster
 import BINFormats
 import BINManagement
 import BINMember
@@ -11,7 +12,6 @@ import BINServices
 import BINSources
 import BINWeb
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 
 /// The one place that turns a command line into a source.

@@ -5,7 +5,7 @@ import BINFormats
 struct VectorsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vectors", abstract: "Run the test vectors of the specification.",
-        subcommands: [VectorsCheckCommand.self, VectorsRunCommand.self, FormerGenerateCommand.self])
+        subcommands: [VectorsCheckCommand.self, VectorsRunCommand.self])
 }
 
 struct VectorsCheckCommand: ParsableCommand {

@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINWeb
 import NIOHTTP1
 import OpenSIPSBIN

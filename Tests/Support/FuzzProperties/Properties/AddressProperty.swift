@@ -1,7 +1,7 @@
 import BINCapture
+import BINCluster
 import BINFormats
 import BINWire
-import ClusterProtocol
 
 extension FuzzProperty {
     /// An endpoint or node URL that is parsed and written again is parsed to the same value.

@@ -10,8 +10,8 @@ extension FuzzProperty {
         let again = try? AgentMessage(decoding: message.encoded())
         try require(again == message, "the message changes when it is written again")
         switch message.content {
-        case .compare(_, let questions, let routes):
-            let answers = agentRecords.covering(routes: routes).answers(to: questions)
+        case .compare(_, let questions):
+            let answers = agentRecords.answers(to: questions)
             try require(
                 answers.isEmpty == questions.isEmpty && answers.count <= questions.count, "wrong number of answers")
             try require((try? AgentMessage(.compared(answers), number: 1, node: 1).encoded()) != nil, "too long")
@@ -41,9 +41,7 @@ extension FuzzProperty {
     }
 
     private static var deflatedExample: [UInt8] {
-        var message = AgentMessage(.report(HostReport()), number: 7, node: 2)
-        message.inflates = true
-        return (try? message.encoded()) ?? []
+        (try? AgentMessage(.report(HostReport()), number: 7, node: 2).encoded()) ?? []
     }
 
     private static let agentExamples: [[UInt8]] = [

@@ -1,7 +1,7 @@
+import BINCluster
 import BINGossip
 import BINMessages
 import BINWire
-import ClusterProtocol
 import TestSupport
 
 extension FuzzProperty {

@@ -1,6 +1,6 @@
+import BINCluster
 import BINProvisioning
 import BINWire
-import ClusterProtocol
 
 extension FuzzProperty {
     /// A provisioning file is refused, or yields the same configuration each time. All of its nodes have valid URLs,

@@ -1,8 +1,8 @@
 public import BINCapture
+public import BINCluster
 public import BINMessages
 package import BINReplica
 public import BINWire
-public import ClusterProtocol
 package import ManagementProtocol
 
 /// Fills an ``ObservedCluster`` with the observations of a member, or with the reports of servers and the traffic of one.
@@ -25,8 +25,6 @@ public struct LiveClusterObserver: Sendable {
     private var successorStart: CaptureTime
     private(set) var nodes: [Int32: ObservedCluster.Node] = [:]
     private(set) var live = LiveObservations()
-    /// The comparison that a program has begun; nil if none has.
-    var comparison: OneReading?
     private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
@@ -94,7 +92,6 @@ public struct LiveClusterObserver: Sendable {
         if live.heard.count < ClusterObserver.limit { live.heard[sender] = time }
         if sender == local?.node, nodes[sender]?.address == nil { nodes[sender]?.address = source }
         local?.notePacket(of: sender, at: time)
-        comparison?.receive(bytes, header, from: source, at: time)
     }
 
     /// Passes a packet or an event of the traffic to the observers of the recent past.

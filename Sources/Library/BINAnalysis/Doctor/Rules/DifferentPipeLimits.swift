@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINWire
 
 extension DiagnosticRule {
     static let differentPipeLimits: Self = Self(

@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import TestSupport
 
 /// A cluster in one process: its members, a network with delays and partitions, and a simulated clock.

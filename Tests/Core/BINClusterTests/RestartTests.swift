@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Testing
 
 /// Nodes that restart, leave, or do not know the address of a member.

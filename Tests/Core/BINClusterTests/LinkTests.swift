@@ -1,7 +1,7 @@
 import BINMessages
 import Testing
 
-@testable import ClusterProtocol
+@testable import BINCluster
 
 /// The state table of a link (Spec/clusterer.md, links).
 @Suite struct LinkTests {

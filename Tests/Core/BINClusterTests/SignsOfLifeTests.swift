@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Testing
 
 /// A follower, node 9, beside servers that send no PINGs, and so call a dead node up (CL-88).

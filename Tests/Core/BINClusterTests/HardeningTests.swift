@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import TestSupport
 import Testing
 

@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Testing
 
 /// Whether a new node may come up (GU-16), and how a member finds that out by itself (GU-17).

@@ -1,7 +1,7 @@
 import BINCapture
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Foundation
 import TestSupport
 

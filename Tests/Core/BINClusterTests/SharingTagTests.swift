@@ -1,5 +1,5 @@
+import BINCluster
 import BINMessages
-import ClusterProtocol
 import Testing
 
 @Suite struct SharingTagTests {

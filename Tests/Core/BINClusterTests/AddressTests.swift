@@ -1,5 +1,5 @@
+import BINCluster
 import BINWire
-import ClusterProtocol
 import Testing
 
 @Suite struct AddressTests {

@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Testing
 
 /// Members that are not servers (Spec/extensions/guest.md). Nodes 1 and 2 stand for servers.

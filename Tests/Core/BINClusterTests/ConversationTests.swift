@@ -1,6 +1,6 @@
+import BINCluster
 import BINMessages
 import BINWire
-import ClusterProtocol
 import Testing
 
 /// Replays recorded clusters. A member takes the place of one server, receives what that server received at the same

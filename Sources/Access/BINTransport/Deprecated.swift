@@ -1,4 +1,0 @@
-// Former names, which released programs use.
-
-@available(*, deprecated, renamed: "PacketLossReason")
-public typealias LossReason = PacketLossReason
