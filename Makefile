@@ -12,11 +12,9 @@ export SWIFT_DETERMINISTIC_HASHING := 1
 export BIN_OPTIMISE_CORE := $(if $(filter none,$(DEBUG_INFO)),1)
 build demo demo-cluster examples coverage sanitize: BIN_OPTIMISE_CORE :=
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
-SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo Examples/DemoCluster \
-    Bindings/Sources \
-    Fuzz/Package.swift Fuzz/Sources
+SOURCES := Package.swift Sources Tests Examples/Package.swift Examples/Sources Examples/Demo Examples/DemoCluster Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
-TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|BINMirrorTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINAgentTests|BINWebTests|LiveExampleTests|BINConformanceTests|BINManagementTests|CommandLineTests
+TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|BINMirrorTests|BINNodeTests|BINQuestionsTests|BINServicesTests|BINAgentTests|BINWebTests|LiveExampleTests|BINConformanceTests|BINManagementTests|CommandLineTests
 # This suite takes nearly all files that a process may open, so it runs alone.
 ALONE := ManyConnectionsTests
 # How many of them run at once. All together would keep a small machine so busy that leases and links end.
@@ -60,7 +58,7 @@ deb: $(if $(BINARY),,dist) ## pack the command line for Debian and Ubuntu: dist/
 	./Packaging/deb $(or $(BINARY),$$(ls -t dist/*/opensips-bin | head -1))
 
 library: setup ## build the library for C, with its header and pkg-config file, below PREFIX=dist/library
-	./Bindings/build $(or $(PREFIX),dist/library)
+	./Packaging/Bindings/build $(or $(PREFIX),dist/library)
 
 wheel: setup ## pack the Python package for machines without Swift: dist/*.whl
 	OPENSIPS_BIN_BUILD=portable python3 -m pip wheel --no-deps --wheel-dir dist .
@@ -137,21 +135,21 @@ fuzz-corpus: setup ## make the inputs in Fuzz/Corpus anew
 # The benchmarks append their ratios to this file.
 benchmark: export BENCHMARK_RATIOS := $(CURDIR)/.build/ratios
 benchmark: export BENCHMARK_PROTOBUF := 1
-benchmark: release ## measure against plain C, and compare the ratios with those of Benchmarks/baseline.json
+benchmark: release ## measure against plain C, and compare the ratios with those of Tests/Benchmarks/baseline.json
 	@rm -f $(BENCHMARK_RATIOS)
-	$(SWIFT) build $(DEBUGGING) -c release --package-path Benchmarks
-	$(SWIFT) build $(DEBUGGING) -c release --package-path Benchmarks --product _agent-work
-	@built=$$($(SWIFT) build -c release --package-path Benchmarks --show-bin-path); \
+	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks
+	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks --product _agent-work
+	@built=$$($(SWIFT) build -c release --package-path Tests/Benchmarks --show-bin-path); \
 	tool=$$($(SWIFT) build -c release --show-bin-path)/opensips-bin; set -ex; \
-	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark $$built/_agent-work; \
+	if command -v valgrind >/dev/null; then ./Tests/Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark $$built/_agent-work; \
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/counter-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; \
 	$$built/console-benchmark; $$built/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
-	if command -v tshark >/dev/null; then ./Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
-	./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; ./Benchmarks/questions $$tool; \
+	if command -v tshark >/dev/null; then ./Tests/Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
+	./Tests/Benchmarks/event-clients $$tool; ./Tests/Benchmarks/mirror $$tool; ./Tests/Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \
 	else echo "gossip-benchmark compares with Redis: install redis-server"; fi
-	@mkdir -p dist && ./Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json
+	@mkdir -p dist && ./Tests/Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json
 
 clean: ## remove what was built
-	rm -rf .build .build-* dist Benchmarks/.build* Examples/.build* Fuzz/.build*
+	rm -rf .build .build-* dist Tests/Benchmarks/.build* Examples/.build* Fuzz/.build*

@@ -10,12 +10,18 @@ let commonSettings: [SwiftSetting] = [
 ]
 
 /// The modules with non-escapable cursors over borrowed bytes need lifetime annotations.
-let wireSettings: [SwiftSetting] = commonSettings + [.enableExperimentalFeature("Lifetimes"), .strictMemorySafety()]
+let lifetimeSettings: [SwiftSetting] = commonSettings + [.enableExperimentalFeature("Lifetimes")]
+let wireSettings: [SwiftSetting] = lifetimeSettings + [.strictMemorySafety()]
 
-/// `make test` optimises the modules that only compute. That takes less time than the tests would spend in them otherwise.
+/// The modules in which the tests spend most of their time.
+let computingModules: Set = [
+    "BINWire", "BINMessages", "BINCapture", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "ServerFacts",
+    "BINFormats", "BINAnalysis", "BINHealing", "BINFailover",
+]
+
+/// `make test` optimises the computing modules. That takes less time than the tests would spend in them otherwise.
 func optimisation(of path: String) -> [SwiftSetting] {
-    let computes = path.hasPrefix("Core/") || ["BINCapture", "BINFormats", "BINAnalysis"].contains(name(path))
-    guard computes, Context.environment["BIN_OPTIMISE_CORE"] == "1" else { return [] }
+    guard computingModules.contains(name(path)), Context.environment["BIN_OPTIMISE_CORE"] == "1" else { return [] }
     return [
         .unsafeFlags(
             [
@@ -25,7 +31,7 @@ func optimisation(of path: String) -> [SwiftSetting] {
     ]
 }
 
-/// Returns the module in a folder of `Sources`, such as `Core/BINWire`. ARCHITECTURE.md explains the floors.
+/// Returns the module in a folder of `Sources`, such as `Toolkit/BINWire`. Guides/ARCHITECTURE.md explains the folders.
 func module(
     _ path: String, _ dependencies: [Target.Dependency] = [], embeds files: [String] = [],
     settings: [SwiftSetting] = commonSettings, linker: [LinkerSetting]? = nil
@@ -46,6 +52,11 @@ func tests(_ path: String, _ dependencies: [Target.Dependency], data: [String] =
     .testTarget(
         name: name(path), dependencies: dependencies + ["TestSupport"], path: "Tests/\(path)", exclude: data,
         swiftSettings: commonSettings)
+}
+
+/// Returns a module in `Tests/Support`.
+func helper(_ name: String, _ dependencies: [Target.Dependency], settings: [SwiftSetting] = commonSettings) -> Target {
+    .target(name: name, dependencies: dependencies, path: "Tests/Support/\(name)", swiftSettings: settings)
 }
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -90,160 +101,148 @@ extension Target.Dependency {
 
 // A module may import its direct and indirect dependencies. The lists below name only the direct ones.
 
-let core = [
-    module("Core/BINWire", ["CZlib"], settings: wireSettings),
-    module("Core/BINMessages", ["BINWire"], settings: wireSettings),
-    module("Core/BINCluster", ["BINMessages"], settings: wireSettings),
-    module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
-    module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
-    module("Core/ServerFacts", ["BINMessages"], embeds: ["parameters.txt"]),
-    module("Core/BINHealing", ["BINReplica"]),
-    module(
-        "Core/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
-        settings: wireSettings, linker: [.linkedLibrary("m", .when(platforms: [.linux]))]),
-    module("Core/BINFailover", ["BINMessages"], settings: wireSettings),
-]
+let support =
+    [
+        module("Support/LibC"),
+        module("Support/Phrases"),
+        module("Support/Scheduling", ["LibC"]),
+        module("Support/SQLiteFile", ["LibC", .target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
+        .systemLibrary(
+            name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+    ]
+    + ["CEpoll", "CHiredis", "CMalloc", "CSodium", "CSQLite", "CYAML"].map {
+        .systemLibrary(name: $0, path: "Sources/Support/\($0)")
+    }
 
-let access = [
-    module("Access/BINCapture", ["BINWire", "Scheduling"], settings: wireSettings),
-    module("Access/BINFormats", ["BINReplica", "BINCapture"]),
+let toolkit = [
+    module("Toolkit/BINWire", ["CZlib"], settings: wireSettings),
+    module("Toolkit/BINMessages", ["BINWire", "Phrases"], settings: wireSettings),
     module(
-        "Access/BINTransport",
+        "Toolkit/BINTransport",
         [
-            "BINWire", "Scheduling", "CEpoll", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
+            "BINWire", "Phrases", "Scheduling", "CEpoll", .nio("NIOCore"), .nio("NIOPosix"),
+            .nio("NIOConcurrencyHelpers"),
             .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
             .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
             .logging, .metrics, .lifecycle,
         ]),
-    module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
-    module("Access/ManagementProtocol", ["BINReplica", "BINFormats", "ServerFacts"]),
-    module("Access/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
-    module("Access/AgentOperations", ["ManagementProtocol"]),
-    module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
+    module("Toolkit/BINCapture", ["BINWire", "Phrases", "Scheduling"], settings: wireSettings),
+    module("Toolkit/BINToolkit", ["BINMessages", "BINTransport"]),
+]
+
+let cluster = [
+    module("Cluster/BINCluster", ["BINMessages"], settings: wireSettings),
     module(
-        "Access/BINStore",
+        "Cluster/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
+        settings: wireSettings, linker: [.linkedLibrary("m", .when(platforms: [.linux]))]),
+    module("Cluster/BINReplica", ["BINMessages"], settings: wireSettings),
+    module("Cluster/BINRelay", ["BINReplica"], settings: wireSettings),
+    module("Cluster/ServerFacts", ["BINMessages"], embeds: ["parameters.txt"]),
+    module("Cluster/BINFormats", ["BINReplica", "BINCapture"]),
+    module("Cluster/BINWeb", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
+    module("Cluster/ManagementProtocol", ["BINFormats", "ServerFacts"]),
+    module("Cluster/BINManagement", ["ManagementProtocol", "BINWeb"]),
+    module("Cluster/BINMember", ["BINCluster", "BINReplica", "BINTransport"]),
+    module("Cluster/BINNode", ["BINMember", "BINGossip"]),
+    module("Cluster/BINSources", ["BINMember", "BINManagement"]),
+    module("Cluster/OpenSIPSBIN", ["BINSources"]),
+    module(
+        "Cluster/BINStore",
+        ["BINFormats", "BINTransport", .sqlite, .target(name: "CHiredis", condition: .when(traits: ["Redis"]))],
+        embeds: ["Redis/put.lua", "Redis/delete.lua"]),
+    module("Cluster/BINMirror", ["OpenSIPSBIN", "BINStore"]),
+    module("Cluster/Bindings", ["OpenSIPSBIN"]),
+]
+
+let doctor = [
+    module(
+        "Doctor/BINAnalysis", ["BINCluster", "BINGossip", "ManagementProtocol"], embeds: ["Doctor/Bugs/known-bugs.txt"])
+]
+
+let agent = [
+    module("Agent/BINHealing", ["BINReplica"]),
+    module("Agent/BINFailover", ["BINMessages"], settings: wireSettings),
+    module("Agent/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
+    module("Agent/BINProvisioning", ["BINCluster", "BINGossip", "ManagementProtocol", "BINHealing", "CYAML", .sqlite]),
+    module("Agent/BINQuestions", ["BINSources", "BINAnalysis", "AgentProtocol"]),
+    module(
+        "Agent/BINServices",
         [
-            "BINReplica", "BINFormats", "BINTransport", .sqlite,
-            .target(name: "CHiredis", condition: .when(traits: ["Redis"])),
-        ], embeds: ["Redis/put.lua", "Redis/delete.lua"]),
-    module(
-        "Access/BINProvisioning",
-        ["BINCluster", "BINGossip", "ManagementProtocol", "BINHealing", "CYAML", .sqlite]),
-]
-
-let library = [
-    module("Library/BINMember", ["BINCluster", "BINReplica", "BINTransport"]),
-    module("Library/BINSources", ["BINMember", "BINManagement"]),
-    module("Library/OpenSIPSBIN", ["BINSources"]),
-    module("Library/BINToolkit", ["OpenSIPSBIN"]),
-    module("Library/BINNode", ["BINSources", "BINGossip", "BINRelay", "BINFailover"]),
-    module("Library/BINEtcd", ["BINNode"]),
-    module(
-        "Library/BINAnalysis", ["BINCluster", "BINGossip", "BINReplica", "BINCapture", "ManagementProtocol"],
-        embeds: ["Doctor/Bugs/known-bugs.txt"]),
-    module("Library/BINQuestions", ["BINSources", "BINAnalysis", "AgentProtocol"]),
-    .target(
-        name: "Bindings", dependencies: ["OpenSIPSBIN"], path: "Bindings/Sources",
-        swiftSettings: commonSettings),
-]
-
-let services = [
-    module("Services/BINMirror", ["OpenSIPSBIN", "BINStore"]),
-    module("Services/BINWeb", ["BINQuestions", "BINNode", "BINEtcd", "BINStore"], embeds: ["GossipPage.html"]),
-    module(
-        "Services/BINServices",
-        ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
-        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
-    module("Services/BINAgent", ["BINServices", "AgentOperations"], embeds: ["API/agent-schemas.json"]),
+            "BINQuestions", "BINNode", "BINRelay", "BINFailover", "BINMirror", "BINProvisioning", .signals, .subprocess,
+            .system,
+        ],
+        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }
+            + ["Sites/GossipPage.html"]),
+    module("Agent/BINAgent", ["BINServices"], embeds: ["API/agent-schemas.json"]),
 ]
 
 let tools = [
     executable("Sources/Tools/opensips-bin", ["BINAgent", "BINConformance", "CMalloc", .arguments]),
-    executable(
-        "Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", "BINProvisioning", .arguments, .signals]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
     // No library product imports this module, so the flag does not affect other packages.
     module(
         "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
-    module("Tools/BINSimulation", ["BINGossip", "AgentProtocol"]),
-    executable("Examples/Demo", as: "demo", ["BINFormats", "BINAnalysis"]),
+    executable("Examples/Demo", as: "demo", ["BINAnalysis"]),
+    executable("Examples/DemoCluster", as: "demo-cluster", ["SimulatedAgents", .signals]),
 ]
 
-let support =
-    [
-        module("Support/LibC"),
-        module("Support/Scheduling", ["LibC"]),
-        module("Support/SQLiteFile", ["LibC", .target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
-        .systemLibrary(
-            name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CEpoll", path: "Sources/Support/CEpoll"),
-    ]
-    + ["CHiredis", "CMalloc", "CSodium", "CSQLite", "CYAML"].map {
-        .systemLibrary(name: $0, path: "Sources/Support/\($0)")
-    }
-
 let checks = [
-    tests("Core/BINWireTests", ["BINWire"]),
-    tests("Core/BINMessagesTests", ["BINMessages"]),
-    tests("Core/BINClusterTests", ["BINCluster", "BINGossip", "BINCapture"]),
-    tests("Core/BINReplicaTests", ["BINReplica"]),
-    tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
-    tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
-    tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"], data: ["guard-verdicts.txt"]),
-    tests("Core/ServerFactsTests", ["ServerFacts"]),
-    tests("Core/BINFailoverTests", ["BINFailover"]),
-    tests("Core/CorpusTests", ["FuzzProperties"]),
-    tests("Core/FuzzReplayTests", ["FuzzProperties"]),
-    tests("Access/BINCaptureTests", ["BINCapture"]),
-    tests("Access/BINFormatsTests", ["BINFormats", "BINStore"]),
-    tests("Access/BINManagementTests", ["BINManagement", "BINWeb", "StandIns"]),
-    tests("Access/BINTransportTests", ["BINTransport", "BINWeb", "ConsumerVictim", .nio("NIOEmbedded")]),
-    tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
-    tests("Access/AgentProtocolTests", ["AgentProtocol"]),
-    tests("Access/AgentOperationsTests", ["AgentOperations"]),
-    tests("Access/BINStoreTests", ["BINStore", "StoreVictim", "BINAnalysis", "BINMirror", "StandIns"]),
-    tests("Access/BINProvisioningTests", ["BINProvisioning"]),
-    tests("Library/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
-    tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
-    tests("Library/BINNodeTests", ["BINNode", "StandIns"]),
-    tests("Library/BINEtcdTests", ["BINEtcd"]),
-    tests("Library/BINAnalysisTests", ["BINAnalysis"]),
-    tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb", "StandIns"]),
-    tests("Services/BINServicesTests", ["BINServices", "StandIns"]),
-    tests("Services/BINAgentTests", ["BINAgent"], data: ["rights.txt"]),
-    tests("Services/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
-    tests("Services/BINWebTests", ["BINServices"]),
-    tests("Services/BINMirrorTests", ["BINMirror", "StandIns"]),
-    tests("Services/TutorialTests", ["BINWeb", "BINMirror", "BINToolkit"]),
+    tests("Toolkit/BINWireTests", ["BINWire"]),
+    tests("Toolkit/BINMessagesTests", ["BINMessages"]),
+    tests("Toolkit/BINTransportTests", ["BINTransport", "BINWeb", "ConsumerVictim", .nio("NIOEmbedded")]),
+    tests("Toolkit/BINCaptureTests", ["BINCapture"]),
+    tests("Toolkit/CorpusTests", ["FuzzProperties"]),
+    tests("Toolkit/FuzzReplayTests", ["FuzzProperties"]),
+    tests("Cluster/BINClusterTests", ["BINCluster", "BINGossip", "BINCapture"]),
+    tests("Cluster/BINGossipTests", ["BINCluster", "BINSimulation"]),
+    tests("Cluster/BINReplicaTests", ["BINReplica"]),
+    tests("Cluster/BINRelayTests", ["FuzzProperties"]),
+    tests("Cluster/ServerFactsTests", ["ServerFacts"]),
+    tests("Cluster/BINFormatsTests", ["BINFormats", "BINStore"]),
+    tests("Cluster/BINWebTests", ["BINServices"]),
+    tests("Cluster/ManagementProtocolTests", ["ManagementProtocol"]),
+    tests("Cluster/BINManagementTests", ["BINManagement", "StandIns"]),
+    tests("Cluster/BINNodeTests", ["BINServices", "StandIns"]),
+    tests("Cluster/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
+    tests("Cluster/OpenSIPSBINTests", ["OpenSIPSBIN"]),
+    tests("Cluster/BINStoreTests", ["StoreVictim", "BINAnalysis", "BINMirror", "StandIns"]),
+    tests("Cluster/BINMirrorTests", ["BINMirror", "StandIns"]),
+    tests("Doctor/BINAnalysisTests", ["BINAnalysis"]),
+    tests("Agent/BINHealingTests", ["BINHealing", "BINSimulation"], data: ["guard-verdicts.txt"]),
+    tests("Agent/BINFailoverTests", ["BINFailover"]),
+    tests("Agent/AgentProtocolTests", ["AgentProtocol"]),
+    tests("Agent/BINProvisioningTests", ["BINProvisioning"]),
+    tests("Agent/BINQuestionsTests", ["BINServices", "StandIns"]),
+    tests("Agent/BINServicesTests", ["BINServices", "StandIns"]),
+    tests("Agent/BINAgentTests", ["BINAgent"], data: ["rights.txt"]),
+    tests("Agent/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev", "StandIns"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
-    .target(
-        name: "TestSupport", dependencies: ["BINMessages", "Scheduling"], path: "Tests/Support/TestSupport",
-        swiftSettings: commonSettings),
-    .target(
-        name: "SimulatedHosts", dependencies: ["BINManagement"], path: "Tests/Support/SimulatedHosts",
-        swiftSettings: commonSettings),
-    .target(
-        name: "SimulatedAgents", dependencies: ["BINAgent", "BINSimulation", "SimulatedHosts"],
-        path: "Tests/Support/SimulatedAgents", swiftSettings: commonSettings),
-    .target(
-        name: "StandIns", dependencies: ["BINNode", "OpenSIPSBIN"], path: "Tests/Support/StandIns",
-        swiftSettings: commonSettings),
-    executable("Examples/DemoCluster", as: "demo-cluster", ["SimulatedAgents", .signals]),
-    .target(
-        name: "FuzzProperties",
-        dependencies: [
-            "AgentOperations", "AgentProtocol", "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay",
-            "BINStore",
-            "TestSupport", .nio("NIOEmbedded"),
-        ],
-        path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
+    tests("Tools/TutorialTests", ["BINToolkit", "BINMirror", "BINNode", "BINRelay", "BINFailover", "BINAnalysis"]),
+]
+
+let testSupport = [
+    helper("TestSupport", ["BINMessages", "Scheduling"]),
+    helper("StandIns", ["BINNode", "OpenSIPSBIN"]),
+    helper("BINSimulation", ["BINGossip", "AgentProtocol"]),
+    helper("SimulatedHosts", ["BINManagement"]),
+    helper("SimulatedAgents", ["BINAgent", "BINSimulation", "SimulatedHosts"]),
+    helper(
+        "ToolkitProperties", ["BINCapture", "BINCluster", "BINTransport", "TestSupport", .nio("NIOEmbedded")],
+        settings: lifetimeSettings),
+    helper(
+        "FuzzProperties",
+        [
+            "ToolkitProperties", "AgentProtocol", "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning",
+            "BINRelay", "BINStore",
+        ], settings: lifetimeSettings),
+    executable("Tests/Support/bin-dev", ["BINSimulation", "BINConformance", "BINServices", .arguments]),
     executable("Tests/Support/ConsumerVictim", ["BINTransport"]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
-    // It needs declarations that the package in Benchmarks/ cannot reach.
-    executable("Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),
-    executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINHealing", "BINSimulation", "LibC"]),
+    executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation"]),
+    // It needs declarations that the package in Tests/Benchmarks cannot reach.
+    executable("Tests/Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),
 ]
 
 let package = Package(
@@ -267,11 +266,12 @@ let package = Package(
         .library(name: "BINStore", targets: ["BINStore"]),
         .library(name: "BINMirror", targets: ["BINMirror"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),
-        // Bindings/build turns this archive into the library for C and Python. It has no interface for Swift.
+        // Packaging/Bindings/build turns this archive into the library for C and Python. It has no interface for Swift.
         .library(name: "_Bindings", type: .static, targets: ["Bindings"]),
-        // For the package in Fuzz/ alone; nothing in it is stable.
+        // For the package in Fuzz/ alone; nothing in them is stable.
+        .library(name: "_ToolkitProperties", targets: ["ToolkitProperties"]),
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),
-        // The same for the package in Benchmarks/.
+        // The same for the package in Tests/Benchmarks.
         .executable(name: "_agent-work", targets: ["agent-work"]),
     ],
     traits: [
@@ -290,5 +290,5 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
-    targets: withIndirectDependencies(core + access + library + services + tools + support + checks)
+    targets: withIndirectDependencies(support + toolkit + cluster + doctor + agent + tools + checks + testSupport)
 )

@@ -19,7 +19,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 PACKAGE = ROOT / ".build-guide"
-MODULES = ["Core/BINWire", "Core/BINMessages", "Access/BINTransport"]
+MODULES = ["Toolkit/BINWire", "Toolkit/BINMessages", "Toolkit/BINTransport"]
 # The values that an example in a comment may use without declaring them.
 GIVEN = (
     "packet: [UInt8], packets: [[UInt8]], bytes: RawSpan, chunk: RawSpan, header: PacketHeader, contact: Contact, "

@@ -18,12 +18,12 @@ ROOT = Path(__file__).resolve().parent.parent
 PARSERS = {
     "framing and fields": """BINWire/PacketHeader BINWire/FieldCursor BINWire/Framing BINWire/StreamSplitter
         BINWire/Routing BINWire/Checksum""",
-    "receive path and acknowledgements": """BINTransport/PacketReadHandler BINTransport/PacketIntake
-        BINTransport/Acknowledger BINTransport/ReceivedStream BINTransport/StreamPosition BINTransport/StreamOpener
+    "receive path and acknowledgements": """BINTransport/*/PacketReadHandler BINTransport/*/PacketIntake
+        BINTransport/*/Acknowledger BINTransport/*/ReceivedStream BINTransport/*/StreamPosition BINTransport/*/StreamOpener
         BINWire/StreamControl""",
     "envelopes": "BINWire/Compression/",
     "addresses and request targets": """BINWire/BINEndpoint BINWire/HostAndPort BINWire/IPAddress BINWire/IPEndpoint
-        BINWire/RequestTarget""",
+        BINFormats/RequestTarget""",
     "messages of OpenSIPS": """BINMessages/B2B BINMessages/Cache BINMessages/Cluster BINMessages/Dialog
         BINMessages/Dispatcher BINMessages/Drouting BINMessages/Load BINMessages/Presence BINMessages/Pua
         BINMessages/Rate BINMessages/Rtp BINMessages/Sip BINMessages/Tm BINMessages/Usrloc""",
@@ -53,16 +53,14 @@ PARSERS = {
     "SIP URIs": "SIPSyntax SIPURI",
     "store readers": """BINStore/*Store+Search BINStore/*Store+Counters BINStore/*LocationRow BINStore/*DialogRow
         BINStore/*StoredJSON BINStore/*RedisValue BINStore/*+Stored""",
-    "the C interface for packets": """Bindings/Sources/PacketDecoder Bindings/Sources/Exports+Tasks
-        Bindings/Sources/Batch Bindings/Sources/Pointers""",
+    "the C interface for packets": "Bindings/PacketDecoder Bindings/Exports+Tasks Bindings/Batch Bindings/Pointers",
     "the doctor on a capture": "BINAnalysis/Doctor/ClusterObserver BINAnalysis/CaptureNodes BINAnalysis/Timeline",
 }
 
 
 def files_of_parsers(paths: list[Path]) -> dict[str, set[Path]]:
     """Returns the files of each parser. Ends the program if a pattern matches none of the paths."""
-    folders = (ROOT / "Sources", ROOT / "Bindings/Sources")
-    names = {path: f"/{path.relative_to(ROOT)}" for path in paths if any(map(path.is_relative_to, folders))}
+    names = {path: f"/{path.relative_to(ROOT)}" for path in paths if path.is_relative_to(ROOT / "Sources")}
     files: dict[str, set[Path]] = {parser: set() for parser in PARSERS}
     missing = []
     for parser, patterns in PARSERS.items():
@@ -78,7 +76,7 @@ def files_of_parsers(paths: list[Path]) -> dict[str, set[Path]]:
 
 def main() -> None:
     if sys.argv[1:] == ["--check"]:
-        files_of_parsers([*ROOT.glob("Sources/**/*.swift"), *ROOT.glob("Bindings/Sources/**/*.swift")])
+        files_of_parsers(list(ROOT.glob("Sources/**/*.swift")))
         return
     exported = json.load(sys.stdin)["data"][0]["files"]
     lines = {Path(file["filename"]).resolve(): file["summary"]["lines"] for file in exported}

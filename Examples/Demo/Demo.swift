@@ -4,6 +4,7 @@ import BINFormats
 import BINMessages
 import BINWire
 import LibC
+import Phrases
 
 /// Shows an ``Exchange``. Then prints the first packets of a capture that are not PINGs or PONGs, and the findings of the doctor. It builds much faster than the command line.
 @main struct Demo: PacketSink {

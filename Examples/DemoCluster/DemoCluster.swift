@@ -1,5 +1,4 @@
 import BINFormats
-import BINHTTPClient
 import BINTransport
 import BINWeb
 import BINWire

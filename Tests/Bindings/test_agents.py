@@ -10,7 +10,7 @@ import opensips_bin
 import pytest
 from opensips_bin import Contact, TestServers, aio
 
-EXAMPLES = Path(__file__).parents[2] / "Bindings/examples"
+EXAMPLES = Path(__file__).parents[2] / "Examples/Bindings"
 
 
 @pytest.fixture

@@ -35,7 +35,7 @@ def run(folder, tmp_path):
 
 
 def test_the_library_exports_its_header_and_needs_no_swift(folder):
-    declared = set(re.findall(r"(?m)^[a-z].*?\b(osbin_\w+)\(", (ROOT / "Bindings/opensips-bin.h").read_text()))
+    declared = set(re.findall(r"(?m)^[a-z].*?\b(osbin_\w+)\(", (ROOT / "Packaging/Bindings/opensips-bin.h").read_text()))
     library = f"{folder}/libopensips-bin.so"
     assert set(output("nm", "-D", "--defined-only", "--just-symbols", library).split()) == declared
     dynamic = output("readelf", "-d", library)
@@ -48,13 +48,13 @@ def test_the_examples_have_no_leak_that_grows(run):
         node = (servers.servers, 9, servers.address)
         # This phone shows that the servers use no domains, and is gone before the consumer starts.
         servers.publish(known := Contact("bob", "sip:192.0.2.2", expires_in=3600, call_id="1"))
-        leaks = [run("Bindings/examples/producer.c", *node, times)[1] for times in (1, 300)]
+        leaks = [run("Examples/Bindings/producer.c", *node, times)[1] for times in (1, 300)]
         assert leaks[1] < leaks[0] + 300
         servers.remove(known)
-        text, little = run("Bindings/examples/consumer.c", *node, 2)
+        text, little = run("Examples/Bindings/consumer.c", *node, 2)
         assert text == "added alice sip:alice@192.0.2.1\ncurrent\n"
         servers.publish(Contact(f"user{n}", "sip:192.0.2.1", expires_in=3600) for n in range(300))
-        assert run("Bindings/examples/consumer.c", *node, 302)[1] < little + 300
+        assert run("Examples/Bindings/consumer.c", *node, 302)[1] < little + 300
 
 
 def test_the_host_keeps_its_signals_and_survives_misuse(run):

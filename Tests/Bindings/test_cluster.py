@@ -15,7 +15,7 @@ import pytest
 from opensips_bin import Contact, TestServers, aio
 
 ROOT = Path(__file__).parents[2]
-EXAMPLES = ROOT / "Bindings/examples"
+EXAMPLES = ROOT / "Examples/Bindings"
 BOB = Contact("bob", "sip:bob@192.0.2.2", expires_in=3600)
 
 

@@ -7,7 +7,7 @@ from harness import ROOT
 from harness.configuration import modules, parameters
 from harness.server import release_of
 
-TABLE = ROOT / "Sources/Core/ServerFacts/parameters.txt"
+TABLE = ROOT / "Sources/Cluster/ServerFacts/parameters.txt"
 VALUES = {"int": [1], "str": ["x"], "any": [1, "x"]}
 
 

@@ -1,6 +1,6 @@
 """Plays the scripts of the simulated agents with real servers, so that the simulation stays true.
 
-Tests/Services/WholeAgentTests/ScriptTests.swift explains their lines.
+Tests/Agent/WholeAgentTests/ScriptTests.swift explains their lines.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ from harness.server import CAPABILITY
 from harness.stores import rows
 from harness.waiting import wait
 
-SCRIPTS = ROOT / "Tests/Services/WholeAgentTests/Scripts"
+SCRIPTS = ROOT / "Tests/Agent/WholeAgentTests/Scripts"
 QUICK = ("twins", "lost-changes")
 
 

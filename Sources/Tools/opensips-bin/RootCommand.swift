@@ -2,6 +2,7 @@ import ArgumentParser
 import BINFormats
 import BINWire
 import LibC
+import Phrases
 
 @main
 struct RootCommand: AsyncParsableCommand {

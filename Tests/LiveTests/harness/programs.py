@@ -28,9 +28,9 @@ PARAMETERS = "lr transport transport=tcp maddr=h ma pn-prid pn-prid=x pn-param=y
 
 
 def example(cluster, name, *arguments):
-    """Starts a Python example of Bindings/, or a built Swift example."""
+    """Starts a Python example of Packaging/Bindings/, or a built Swift example."""
     if name.endswith(".py"):
-        return cluster.spawn(sys.executable, ROOT / "Bindings/examples" / name, *arguments, name=name)
+        return cluster.spawn(sys.executable, ROOT / "Examples/Bindings" / name, *arguments, name=name)
     assert (EXAMPLES / name).exists(), f"{EXAMPLES / name} is missing: run 'make examples', or set EXAMPLES"
     return cluster.spawn(EXAMPLES / name, *arguments, stdin=subprocess.PIPE)
 

@@ -1,7 +1,6 @@
 import BINAgent
 import BINFormats
 import BINGossip
-import BINHTTPClient
 import BINManagement
 import BINMember
 import BINNode

@@ -1,6 +1,6 @@
 import BINFormats
-package import BINHTTPClient
 import BINMember
+package import BINWeb
 import BINWire
 import ManagementProtocol
 import Scheduling

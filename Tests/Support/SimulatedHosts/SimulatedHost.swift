@@ -1,5 +1,5 @@
 package import BINFormats
-import BINHTTPClient
+import BINWeb
 package import BINWire
 import Scheduling
 

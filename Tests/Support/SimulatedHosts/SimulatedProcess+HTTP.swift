@@ -1,4 +1,4 @@
-package import BINHTTPClient
+package import BINWeb
 package import BINWire
 import NIOCore
 package import NIOHTTP1

@@ -1,5 +1,4 @@
 import BINFormats
-import BINHTTPClient
 import BINWeb
 import BINWire
 import Foundation

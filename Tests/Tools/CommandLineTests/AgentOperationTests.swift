@@ -1,6 +1,6 @@
 #if Sodium
     import BINFormats
-    import BINHTTPClient
+    import BINWeb
     import BINWire
     import Foundation
     import NIOHTTP1

@@ -1,4 +1,3 @@
-import BINHTTPClient
 import BINManagement
 import BINWeb
 import BINWire

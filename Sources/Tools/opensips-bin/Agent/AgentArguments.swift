@@ -1,7 +1,7 @@
 import ArgumentParser
 import BINFormats
-import BINHTTPClient
 import BINProvisioning
+import BINWeb
 import BINWire
 import LibC
 

@@ -1,6 +1,6 @@
 import BINAgent
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 import NIOHTTP1
 

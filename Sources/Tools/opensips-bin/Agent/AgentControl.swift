@@ -1,8 +1,8 @@
 import BINAgent
 import BINFormats
-import BINHTTPClient
 import BINManagement
 import BINProvisioning
+import BINWeb
 import BINWire
 import LibC
 import NIOHTTP1

@@ -1,4 +1,4 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats
@@ -8,6 +8,7 @@ import BINWire
 import LibC
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 struct AgentKeysCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -13,6 +13,7 @@ import BINStore
 import BINWeb
 import BINWire
 import LibC
+import Scheduling
 
 extension RestoreScope: ExpressibleByArgument {}
 

@@ -2,10 +2,11 @@ import ArgumentParser
 import BINAgent
 import BINCapture
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 struct AgentRepairsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,9 +1,10 @@
 import BINAnalysis
 import BINFormats
-import BINHTTPClient
+import BINServices
 import BINWeb
 import BINWire
 import ManagementProtocol
+import Phrases
 
 /// No agent runs at an address. Commands with another source then fall back to it silently.
 struct NoAgent: Error, CustomStringConvertible {

@@ -1,6 +1,7 @@
 import BINManagement
 import BINTransport
 import CMalloc
+import Scheduling
 
 /// Makes the allocator give freed memory back to the system, for a process that runs for good beside a server.
 ///

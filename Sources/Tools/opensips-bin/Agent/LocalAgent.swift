@@ -1,5 +1,4 @@
 import BINFormats
-import BINHTTPClient
 import BINQuestions
 import BINReplica
 import BINSources

@@ -1,4 +1,4 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINAnalysis
@@ -7,6 +7,7 @@ import BINFormats
 import BINServices
 import BINWire
 import ManagementProtocol
+import Phrases
 
 /// A duration such as `90`, `30m` or `1h30m`.
 struct TimeSpan: ExpressibleByArgument {

@@ -1,8 +1,8 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 import NIOHTTP1
 

@@ -1,12 +1,14 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINAnalysis
 import BINFormats
+import BINServices
 import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINMessages
+import BINReplica
 import BINWire
 
 /// The packets that a user looks for: those that contain a text, or those that pass a filter such as `aor=alice`.

@@ -6,6 +6,7 @@ import BINQuestions
 import BINReplica
 import BINSources
 import BINWire
+import Phrases
 
 struct DiffCommand: Joining {
     static let configuration = CommandConfiguration(

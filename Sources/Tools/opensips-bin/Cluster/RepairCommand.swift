@@ -9,6 +9,7 @@ import BINProvisioning
 import BINServices
 import BINSources
 import BINWire
+import Phrases
 
 struct RepairCommand: Joining {
     static let configuration = CommandConfiguration(

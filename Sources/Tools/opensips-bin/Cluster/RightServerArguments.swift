@@ -1,11 +1,12 @@
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINHTTPClient
 import BINHealing
+import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 extension RecordVersion.Kind: ExpressibleByArgument {
     package static var allValueStrings: [String] { repairable.map { "\($0)" } }

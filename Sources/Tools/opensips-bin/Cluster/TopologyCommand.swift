@@ -4,6 +4,7 @@ import BINCapture
 import BINFormats
 import BINQuestions
 import BINWire
+import Phrases
 
 struct TopologyCommand: Joining {
     static let configuration = CommandConfiguration(

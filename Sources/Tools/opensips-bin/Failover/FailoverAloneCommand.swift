@@ -1,4 +1,4 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats

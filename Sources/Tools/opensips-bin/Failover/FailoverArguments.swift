@@ -1,8 +1,8 @@
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINHTTPClient
 import BINProvisioning
+import BINWeb
 import BINWire
 import NIOHTTP1
 

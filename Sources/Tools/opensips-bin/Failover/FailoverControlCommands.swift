@@ -2,7 +2,7 @@ import ArgumentParser
 import BINAgent
 import BINCapture
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 
 struct FailoverStatusCommand: AsyncParsableCommand {

@@ -4,6 +4,7 @@ import BINManagement
 import BINProvisioning
 import BINWire
 import ManagementProtocol
+import Phrases
 
 struct FailoverInitCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

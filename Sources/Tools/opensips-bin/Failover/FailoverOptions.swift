@@ -1,10 +1,10 @@
 import ArgumentParser
 import BINCluster
-import BINHTTPClient
 import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
+import BINWeb
 import BINWire
 import LibC
 import ManagementProtocol

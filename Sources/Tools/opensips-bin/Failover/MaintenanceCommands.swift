@@ -1,11 +1,12 @@
-import AgentOperations
+import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 struct FailoverDrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

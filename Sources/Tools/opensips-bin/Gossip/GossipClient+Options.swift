@@ -1,5 +1,5 @@
-import BINHTTPClient
 import BINProvisioning
+import BINWeb
 import BINWire
 
 extension GossipClient {

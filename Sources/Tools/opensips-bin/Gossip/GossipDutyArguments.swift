@@ -1,9 +1,9 @@
 import ArgumentParser
-import BINEtcd
 import BINGossip
-import BINHTTPClient
 import BINNode
 import BINProvisioning
+import BINServices
+import BINWeb
 import BINWire
 
 struct GossipDutyArguments: ParsableArguments {

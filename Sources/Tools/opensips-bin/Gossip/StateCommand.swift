@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINFormats
-import BINHTTPClient
+import BINWeb
 import BINWire
 
 struct StateCommand: AsyncParsableCommand {

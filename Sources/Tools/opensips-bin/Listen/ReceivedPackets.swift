@@ -5,6 +5,7 @@ import BINManagement
 import BINMessages
 import BINTransport
 import BINWire
+import Scheduling
 import ServiceLifecycle
 import Synchronization
 

@@ -7,6 +7,7 @@ import BINServices
 import BINSources
 import BINStore
 import BINWire
+import Phrases
 
 struct MirrorCommand: Joining {
     static let configuration = CommandConfiguration(

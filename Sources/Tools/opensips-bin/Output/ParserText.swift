@@ -1,4 +1,5 @@
 import BINWire
+import Phrases
 
 /// Corrections of the texts of the argument parser.
 enum ParserText {

@@ -1,5 +1,6 @@
 import BINFormats
 import BINWire
+import Phrases
 
 struct ResultPrinter {
     private let output = OutputBuffer()

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINCapture
 import BINFormats
 import BINWire
+import Phrases
 
 struct RecordCommand: ParsableCommand, CapturesLocally {
     static let configuration = CommandConfiguration(

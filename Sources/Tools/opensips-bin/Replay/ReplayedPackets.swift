@@ -3,6 +3,7 @@ import BINCapture
 import BINFormats
 import BINMessages
 import BINNode
+import BINServices
 import BINWire
 
 /// The packets of capture files, with the node and cluster ids from the command line.

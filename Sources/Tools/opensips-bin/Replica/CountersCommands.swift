@@ -3,6 +3,7 @@ import BINFormats
 import BINMessages
 import BINQuestions
 import BINReplica
+import BINServices
 import BINStore
 import BINWeb
 import ServerFacts

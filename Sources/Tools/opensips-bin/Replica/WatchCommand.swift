@@ -6,6 +6,7 @@ import BINQuestions
 import BINReplica
 import BINStore
 import OpenSIPSBIN
+import Scheduling
 
 struct WatchCommand: Joining {
     static let configuration = CommandConfiguration(

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINFormats
 import BINMessages
 import BINNode
+import BINServices
 import BINWire
 
 struct SendCommand: AsyncParsableCommand {

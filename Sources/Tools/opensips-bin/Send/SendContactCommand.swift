@@ -2,6 +2,7 @@ import ArgumentParser
 import BINCapture
 package import BINMessages
 import BINNode
+import BINServices
 import BINWire
 
 struct SendContactCommand: AsyncParsableCommand {

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINFormats
 import BINNode
 import BINProvisioning
+import BINServices
 import BINTransport
 import BINWire
 import NIOCore

@@ -2,11 +2,12 @@ import BINAgent
 import BINCapture
 import BINCluster
 import BINFormats
-import BINHTTPClient
 import BINSources
+import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Phrases
 
 /// The steps of `agent add-node` that the agents carry out.
 struct NodeAddition {

@@ -4,6 +4,8 @@ import BINServices
 import BINWire
 import LibC
 import ManagementProtocol
+import Phrases
+import Scheduling
 import ServerFacts
 
 #if SQLite

@@ -9,6 +9,7 @@ import BINTransport
 import BINWire
 import ManagementProtocol
 import NIOCore
+import Phrases
 
 /// The settings that the options of `agent setup` and the server of this host lead to.
 struct SetupSurvey {

@@ -1,7 +1,7 @@
 import BINFormats
-import BINHTTPClient
 import BINMessages
 import BINReplica
+import BINWeb
 import BINWire
 import NIOCore
 import NIOEmbedded

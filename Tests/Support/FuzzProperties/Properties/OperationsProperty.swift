@@ -1,4 +1,4 @@
-import AgentOperations
+import AgentProtocol
 import BINProvisioning
 import BINWire
 

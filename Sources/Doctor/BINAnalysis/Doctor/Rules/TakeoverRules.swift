@@ -1,0 +1,93 @@
+import BINMessages
+import BINWire
+import ManagementProtocol
+import Phrases
+
+// The rules about what a takeover leaves behind.
+
+extension DiagnosticRule {
+    static let lostConnections: Self = Self(
+        "lost-connections", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
+        explanation: """
+            The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves them in a \
+            takeover. The doctor finds this with --mi for each server.
+
+            Phones that accept no connection, as behind NAT, cannot be called until they register again.
+
+            Let such phones register often, or send keepalives.
+            """
+    ) { cluster in
+        let owners = cluster.live.servers.filter { $0.value.tags.values.contains(true) }.keys
+        guard owners.count == 1, let id = owners.first, let open = cluster.live.examined[id]?.latest.sipConnections,
+            let phones = cluster.live.connectedPhones[id]
+        else { return [] }
+        // A phone can name another port than that of its connection. So a host with any connection does not count.
+        func host(_ end: String) -> Substring { end[..<(end.lastIndex(of: ":") ?? end.endIndex)] }
+        let hosts = Set(open.map(host))
+        let lacking = phones.ends.filter {
+            !hosts.contains(host($0.key)) && (open.isEmpty || IPAddress(String(host($0.key))) != nil)
+        }.values
+        guard !lacking.isEmpty else { return [] }
+        return [
+            Finding(
+                .lostConnections, .notice, Finding.Place(node: id, capability: CapabilityName.contacts), since: nil,
+                summary:
+                    "\(cluster.name(id).capitalizedFirst) has no connection to \(phonesByTransport(lacking.map { ($0.socket, $0.count) })).",
+                effect:
+                    "Unless they accept connections, they cannot be called until they register again. Their running calls get no BYE.",
+                evidence: [
+                    Finding.Evidence(
+                        cluster.end, nil, "it has the sharing tag, and \(open.count.counted("SIP connection"))")
+                ],
+                remedy:
+                    "After a takeover, wait for the phones. Shorten that time with a lower max_expires of registrar, or with "
+                    + "keepalives of the phones. Without a takeover, check tcp_connection_lifetime and tcp_persistent_flag."
+            )
+        ]
+    }
+
+    static let blockedRestart: Self = Self(
+        "blocked-restart", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
+        explanation: """
+            A server listens at a floating address, but its host lacks the sysctl ip_nonlocal_bind.
+
+            The server cannot start while another host has the address. After a takeover, the pair has no backup.
+
+            Set the sysctl on each host.
+            """
+    ) { cluster in
+        cluster.live.examined.keys.sorted().compactMap { id in
+            guard let address = cluster.addressThatBlocksRestart(of: id) else { return nil }
+            let setting = "net.ipv\(address.isIPv6 ? 6 : 4).ip_nonlocal_bind"
+            return Finding(
+                .blockedRestart, .warning, Finding.Place(node: id), since: nil,
+                summary: "\(cluster.name(id).capitalizedFirst) could not start while another host has \(address).",
+                effect: "After a takeover, it does not return as the backup.",
+                evidence: [Finding.Evidence(cluster.end, nil, "\(setting) is 0 on its host")],
+                remedy: "Run this on its host:",
+                commands: [
+                    "echo \(setting)=1 | sudo tee -a /etc/sysctl.d/90-opensips.conf", "sudo sysctl \(setting)=1",
+                ])
+        }
+    }
+}
+
+/// Returns a phrase such as `6 phones on TCP and 1 phone on WebSocket`.
+func phonesByTransport(_ counts: [(socket: String, count: Int)]) -> String {
+    let names = ["tcp": "TCP", "tls": "TLS"]
+    let sums = Dictionary(
+        counts.map { (names[$0.socket.prefix { $0 != ":" }.lowercased()] ?? "WebSocket", $0.count) },
+        uniquingKeysWith: +)
+    return sums.sorted { $0.key < $1.key }.map { "\($1.counted("phone")) on \($0)" }.listed
+}
+
+extension ObservedCluster {
+    /// Returns a floating address at which a server listens, although its host lets it do so only while it has the address.
+    func addressThatBlocksRestart(of node: Int32) -> IPAddress? {
+        guard let versions = live.examined[node]?.latest.localBindsOnly, !versions.isEmpty,
+            let sockets = sockets(of: node)
+        else { return nil }
+        let bound = sockets.addresses.subtracting(sockets.advertisedAddresses)
+        return addressOwners.map(\.address).first { bound.contains($0) && versions.contains($0.isIPv6 ? 6 : 4) }
+    }
+}

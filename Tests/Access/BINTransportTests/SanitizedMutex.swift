@@ -1,1 +1,0 @@
-../../../Sources/Access/BINTransport/SanitizedMutex.swift

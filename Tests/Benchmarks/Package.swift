@@ -1,0 +1,99 @@
+// swift-tools-version: 6.2
+import PackageDescription
+
+/// Libraries of this repository.
+func products(_ names: String...) -> [Target.Dependency] {
+    names.map { .product(name: $0, package: "opensips-bin") }
+}
+
+let package = Package(
+    name: "Benchmarks",
+    dependencies: [
+        .package(name: "opensips-bin", path: "../.."),
+        .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
+    ],
+    targets: [
+        .target(name: "CReference", linkerSettings: [.linkedLibrary("z")]),
+        .target(
+            name: "Measuring",
+            dependencies: products("BINWire", "BINMessages"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "contact-benchmark",
+            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "counter-benchmark",
+            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages", "BINReplica"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "bin-benchmarks",
+            dependencies: ["CReference", "Measuring"]
+                + products("BINWire", "BINMessages", "BINCluster", "BINCapture", "BINTransport"),
+            swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
+        ),
+        .executableTarget(
+            name: "message-benchmark",
+            dependencies: ["Measuring"] + products("BINWire", "BINMessages", "BINTransport"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "replica-benchmark",
+            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages", "BINReplica", "BINRelay"),
+            swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
+        ),
+        .executableTarget(
+            name: "library-benchmark",
+            dependencies: ["Measuring"]
+                + products("OpenSIPSBIN", "BINWire", "BINMessages", "BINCluster", "BINNode", "BINTransport"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "console-benchmark",
+            dependencies: products("BINWire", "BINMessages", "BINCapture", "BINAnalysis"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
+            name: "gossip-benchmark",
+            dependencies: ["Measuring", .product(name: "Logging", package: "swift-log")]
+                + products("BINGossip", "BINMessages", "BINNode", "BINWire"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+    ]
+)
+
+// Only 'make benchmark' sets this, because swift-protobuf takes minutes to build.
+let hasProtobuf = Context.environment["BENCHMARK_PROTOBUF"] != nil
+// gRPC takes much longer still.
+let hasGRPC = Context.environment["BENCHMARK_GRPC"] != nil
+
+if hasProtobuf || hasGRPC {
+    package.dependencies.append(.package(url: "https://github.com/apple/swift-protobuf", from: "1.30.0"))
+}
+if hasProtobuf {
+    package.targets.append(
+        .executableTarget(
+            name: "protobuf-benchmark",
+            dependencies: ["Measuring", .product(name: "SwiftProtobuf", package: "swift-protobuf")]
+                + products("BINMessages")))
+}
+if hasGRPC {
+    package.dependencies += [
+        .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.0"),
+        .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.0"),
+        .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.0"),
+    ]
+    package.targets.append(
+        .executableTarget(
+            name: "grpc-peer",
+            dependencies: [
+                .product(name: "GRPCCore", package: "grpc-swift-2"),
+                .product(name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport"),
+                .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
+                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
+            ],
+            exclude: ["tariff.proto"]))
+}

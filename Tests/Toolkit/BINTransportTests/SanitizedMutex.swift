@@ -1,0 +1,1 @@
+../../../Sources/Toolkit/BINTransport/SanitizedMutex.swift
