@@ -89,6 +89,7 @@ extension Target.Dependency {
     }
 
     static var arguments: Self { .product(name: "ArgumentParser", package: "swift-argument-parser") }
+    static var heap: Self { .product(name: "HeapModule", package: "swift-collections") }
     static var logging: Self { .product(name: "Logging", package: "swift-log") }
     static var metrics: Self { .product(name: "Metrics", package: "swift-metrics") }
     static var lifecycle: Self { .product(name: "ServiceLifecycle", package: "swift-service-lifecycle") }
@@ -135,7 +136,7 @@ let cluster = [
     module(
         "Cluster/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
         settings: wireSettings, linker: [.linkedLibrary("m", .when(platforms: [.linux]))]),
-    module("Cluster/BINReplica", ["BINMessages"], settings: wireSettings),
+    module("Cluster/BINReplica", ["BINMessages", .heap], settings: wireSettings),
     module("Cluster/BINRelay", ["BINReplica"], settings: wireSettings),
     module("Cluster/ServerFacts", ["BINMessages"], embeds: ["parameters.txt"]),
     module("Cluster/BINFormats", ["BINReplica", "BINCapture"]),
@@ -284,6 +285,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
+        .package(url: "https://github.com/apple/swift-collections", from: "1.1.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.5.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.6.0"),

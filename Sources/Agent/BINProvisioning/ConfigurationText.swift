@@ -1,4 +1,5 @@
 import BINWire
+import FoundationEssentials
 
 /// The text of a configuration file, in which single keys can be set. All other lines and comments stay as they are.
 package struct ConfigurationText: Sendable {
@@ -8,7 +9,7 @@ package struct ConfigurationText: Sendable {
     package private(set) var changes: [String] = []
 
     package init(_ bytes: [UInt8]) throws(ProvisioningError) {
-        guard let text = String(savedText: bytes) else { throw ProvisioningError("the file is not UTF-8") }
+        guard let text = String(bytes: bytes, encoding: .utf8) else { throw ProvisioningError("the file is not UTF-8") }
         lineEnd = text.contains("\r\n") ? "\r\n" : "\n"
         lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }.map(String.init)
         if lines.last == "" { lines.removeLast() }

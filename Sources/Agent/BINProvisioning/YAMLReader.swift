@@ -19,7 +19,6 @@ struct YAMLReader: ~Copyable {
     }
 
     private let input: UnsafeBufferPointer<UInt8>
-    private let pairs: SurrogatePairs
     /// libyaml keeps pointers to the parser, so it must not move.
     private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
 
@@ -32,18 +31,15 @@ struct YAMLReader: ~Copyable {
         guard bytes.count(where: { $0 == UInt8(ascii: "%") }) <= 1024 else {
             throw ProvisioningError("the file has more than 1024 percent signs")
         }
-        guard let text = String(savedText: bytes) else { throw ProvisioningError("the file is not UTF-8") }
-        guard !text.isEmpty else { throw ProvisioningError("the file is empty") }
-        let pairs = SurrogatePairs(in: text)
-        return try pairs.masked.withUnsafeBufferPointer { (input) throws(ProvisioningError) in
-            try YAMLReader(input, pairs).document()
+        guard !bytes.isEmpty else { throw ProvisioningError("the file is empty") }
+        return try bytes.withUnsafeBufferPointer { (input) throws(ProvisioningError) in
+            try YAMLReader(input).document()
         }
     }
 
     /// - Parameter input: not empty, and valid as long as the reader exists.
-    private init(_ input: UnsafeBufferPointer<UInt8>, _ pairs: SurrogatePairs) throws(ProvisioningError) {
+    private init(_ input: UnsafeBufferPointer<UInt8>) throws(ProvisioningError) {
         self.input = input
-        self.pairs = pairs
         parser.initialize(to: yaml_parser_t())
         guard yaml_parser_initialize(parser) == 1 else { throw ProvisioningError("there is not enough memory") }
         yaml_parser_set_input_string(parser, input.baseAddress, input.count)
@@ -124,8 +120,7 @@ struct YAMLReader: ~Copyable {
             {
                 throw error(line, YAMLMistake.noBreakSpace)
             }
-            let hasEscapes = event.data.scalar.style == YAML_DOUBLE_QUOTED_SCALAR_STYLE
-            return (.scalar(pairs.value(of: Array(text), hasEscapes: hasEscapes)), line)
+            return (.scalar(String(decoding: text, as: UTF8.self)), line)
         case YAML_SEQUENCE_START_EVENT: return (.listStart, line)
         case YAML_MAPPING_START_EVENT: return (.mappingStart, line)
         case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT: return (.end, line)

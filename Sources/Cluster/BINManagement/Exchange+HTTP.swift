@@ -1,5 +1,6 @@
 import BINTransport
 import BINWeb
+import FoundationEssentials
 import ManagementProtocol
 import NIOHTTP1
 import Scheduling
@@ -11,7 +12,7 @@ extension Exchange {
         let limit = turn.isBehindList ? timeout + turn.patience : timeout
         let call = try await BlockingWork.run { (_) throws(ManagementError) in
             var call = try web.call(timeout: limit)
-            call.authorization = try web.login().map { "Basic " + Base64.encode("\($0.user):\($0.password)") }
+            call.authorization = try web.login().map { "Basic " + Data("\($0.user):\($0.password)".utf8).base64EncodedString() }
             return call
         }
         let status: HTTPResponseStatus

@@ -1,3 +1,4 @@
+import BINFormats
 public import BINWire
 
 /// The credentials and TLS settings for connections to Redis.

@@ -1,4 +1,5 @@
 package import BINFormats
+import BINMessages
 import BINWire
 
 /// Parses an answer of the management interface piece by piece.
@@ -24,10 +25,9 @@ package struct AnswerReader: Sendable {
     /// The answer without the elements.
     private var frame: [UInt8] = []
     private var element: [UInt8] = []
-    /// The number of open brackets in the list, including its own; 0 outside of it.
-    private var depth = 0
-    private var isInString = false
-    private var isEscaped = false
+    private var nesting = JSONNesting()
+    /// The depth between the elements of the list; nil outside of it.
+    private var listDepth: Int?
     private var stringStart = 0
     private var lastString = ""
     private var group = ""
@@ -39,12 +39,13 @@ package struct AnswerReader: Sendable {
     package mutating func read(_ bytes: [UInt8]) throws(Failure) -> [Element] {
         var elements: [Element] = []
         for byte in bytes {
-            if depth == 0 {
+            guard let listDepth else {
                 readFrame(byte)
-            } else if try readList(byte) {
-                elements.append(Element(value: try Self.parse(element), group: group))
-                element.removeAll(keepingCapacity: true)
+                continue
             }
+            guard try readList(byte, at: listDepth) else { continue }
+            elements.append(Element(value: try Self.parse(element), group: group))
+            element.removeAll(keepingCapacity: true)
         }
         guard max(frame.count, element.count) <= Self.limit else { throw .longPart }
         return elements
@@ -52,42 +53,30 @@ package struct AnswerReader: Sendable {
 
     /// Returns the answer, in which the lists are empty.
     package func finish() throws(Failure) -> JSONValue {
-        guard depth == 0 else { throw Failure(description: "the answer ends in the middle") }
+        guard listDepth == nil else { throw Failure(description: "the answer ends in the middle") }
         return try Self.parse(frame)
-    }
-
-    /// Returns whether a byte belongs to a string, including its quotes.
-    private mutating func isQuoted(_ byte: UInt8) -> Bool {
-        if isEscaped {
-            isEscaped = false
-        } else if byte == UInt8(ascii: "\"") {
-            isInString.toggle()
-            return true
-        } else if isInString {
-            isEscaped = byte == UInt8(ascii: "\\")
-        }
-        return isInString
     }
 
     private mutating func readFrame(_ byte: UInt8) {
         frame.append(byte)
-        if !isInString { stringStart = frame.count }
-        if isQuoted(byte) {
-            guard !isInString else { return }
+        if !nesting.isInString { stringStart = frame.count }
+        if nesting.take(byte) {
+            guard !nesting.isInString else { return }
             let string = String(decoding: frame[stringStart...].dropLast(), as: UTF8.self)
             if lastString == "name" { group = string }
             lastString = string
         } else if byte > 0x20, byte != UInt8(ascii: ":") {
-            if byte == UInt8(ascii: "["), lastString == list { depth = 1 }
+            if byte == UInt8(ascii: "["), lastString == list { listDepth = nesting.depth }
             lastString = ""
         }
     }
 
     /// Returns whether the byte completes an element.
-    private mutating func readList(_ byte: UInt8) throws(Failure) -> Bool {
-        if depth == 1, byte != UInt8(ascii: "{") {
+    private mutating func readList(_ byte: UInt8, at depth: Int) throws(Failure) -> Bool {
+        if nesting.depth == depth, byte != UInt8(ascii: "{") {
             if byte == UInt8(ascii: "]") {
-                depth = 0
+                nesting.take(byte)
+                listDepth = nil
                 frame.append(byte)
             } else if byte > 0x20, byte != UInt8(ascii: ",") {
                 throw Failure(description: "the list in the answer is damaged")
@@ -95,10 +84,8 @@ package struct AnswerReader: Sendable {
             return false
         }
         element.append(byte)
-        guard !isQuoted(byte) else { return false }
-        if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") { depth += 1 }
-        if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") { depth -= 1 }
-        return depth == 1
+        nesting.take(byte)
+        return nesting.depth == depth
     }
 
     private static func parse(_ bytes: [UInt8]) throws(Failure) -> JSONValue {

@@ -1,3 +1,4 @@
+import BINFormats
 package import BINWire
 
 /// The address of a management interface (MI). Neither its description nor its errors contain the password.

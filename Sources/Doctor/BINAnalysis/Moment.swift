@@ -84,7 +84,7 @@ package enum Moment: Hashable, Sendable {
             return CaptureTime(nanosecondsSinceEpoch: isNextDay ? time &+ CaptureTime.day : time)
         case .yearly(let date, let clock):
             // Each date occurs within four years of a year that can be parsed.
-            let year = min(2200, max(1970, CalendarTime(secondsSinceEpoch: start / 1_000_000_000).year))
+            let year = min(2200, max(1970, Int(CalendarTime.text(start / 1_000_000_000).prefix(4)) ?? 1970))
             let times = (year - 4...year + 4).compactMap { CaptureTime(text: "\($0)-\(date)", by: clock) }
             func distance(_ time: CaptureTime) -> Int128 { abs(Int128(time.nanosecondsSinceEpoch) - Int128(start)) }
             return times.min { distance($0) < distance($1) } ?? first

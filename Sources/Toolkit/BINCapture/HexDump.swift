@@ -48,9 +48,7 @@ package enum HexDump {
         var blocks: [[UInt8]] = [[]]
         /// The number of bytes in the latest line that had an offset.
         var width: Int?
-        for line in (String(savedText: text).map { Array($0.utf8) } ?? text).split(whereSeparator: {
-            $0 == 10 || $0 == 13
-        }) {
+        for line in text.trimmingPrefix("\u{FEFF}".utf8).split(whereSeparator: { $0 == 10 || $0 == 13 }) {
             let count = blocks[blocks.count - 1].count
             let words = words(in: line)
             var rest = words[...]

@@ -48,7 +48,6 @@ package enum InputPreview {
 
     /// Returns whether bytes can begin a text. A crash can leave zeros in a log, but not in its first line.
     static func isText(_ bytes: ArraySlice<UInt8>) -> Bool {
-        if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) { return true }
         let isCapture =
             bytes.count >= 4
             && (try? CaptureFileReader.checkFormat(unsafe Array(bytes).span.bytes.uint32(uncheckedAt: 0))) != nil

@@ -44,7 +44,7 @@ package struct WallClock: Hashable, Sendable {
 
     package func text(secondsSinceEpoch seconds: Int64, fraction: String = "", hasDate: Bool = true) -> String {
         let offset = offset(at: seconds)
-        let date = CalendarTime(secondsSinceEpoch: seconds + offset).description
+        let date = CalendarTime.text(seconds + offset)
         return (hasDate ? date : String(date.suffix(8))) + fraction + WallClock.name(of: offset)
     }
 

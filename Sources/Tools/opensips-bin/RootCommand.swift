@@ -89,16 +89,13 @@ struct RootCommand: AsyncParsableCommand {
             switch exitCode(for: error) {
             case .validationFailure:
                 // The help of every command promises status 2 for wrong usage.
-                let message = ParserText.withoutFarSuggestion(fullMessage(for: error))
+                let message = fullMessage(for: error)
                 Terminal.write(
                     JournalPriority.error.marking(withoutLogins(message).printableLines, on: 2) + "\n", to: 2)
                 endProcess(2)
             case .failure where !(error is ExitCode):
                 Terminal.complain(withoutLogins(message(for: error)), as: .error)
                 endProcess(1)
-            case .success where arguments.contains(where: ["help", "--help", "-h"].contains):
-                let wide = fullMessage(for: error, columns: 10_000)
-                Terminal.write(ParserText.keepingExamples(fullMessage(for: error), of: wide) + "\n")
             default:
                 endIfOutputIsLost()
                 exit(withError: error)

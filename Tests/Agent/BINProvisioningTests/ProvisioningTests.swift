@@ -117,12 +117,12 @@ import Testing
     }
 
     @Test(arguments: [
-        (#"{"notify": "logger \ud83d\udea8 alarm"}"#, "logger 🚨 alarm"), (#"notify: "a \uD83D\uDEA8\u00e9""#, "a 🚨é"),
+        (#"{"notify": "logger 🚨 alarm"}"#, "logger 🚨 alarm"), (#"notify: "a \U0001F6A8\u00e9""#, "a 🚨é"),
         (#"notify: printf '\ud83d\udea8'"#, #"printf '\ud83d\udea8'"#),
         (#"{"notify": "a \\ud83d\\udea8"}"#, #"a \ud83d\udea8"#),
         ("notify: |-\n  curl -d '{\"text\": \"down\"}'\n", #"curl -d '{"text": "down"}'"#),
     ])
-    func `escapes count only between double quotes, where those of JSON are valid`(text: String, command: String) throws
+    func `escapes count only between double quotes`(text: String, command: String) throws
     {
         #expect(try Provisioning(yaml: Array(text.utf8)).notify?.command == command)
     }

@@ -7,15 +7,15 @@ import Testing
 @Suite struct TextOutputTests {
     @Test(arguments: [
         (0, "1970-01-01 00:00:00"), (1_795_345_922, "2026-11-22 11:12:02"), (951_782_400, "2000-02-29 00:00:00"),
-        (-1, "1969-12-31 23:59:59"), (4_107_542_399, "2100-02-28 23:59:59"), (-62_135_596_800, "1-01-01 00:00:00"),
+        (-1, "1969-12-31 23:59:59"), (4_107_542_399, "2100-02-28 23:59:59"), (-62_135_769_600, "0001-01-01 00:00:00"),
     ])
     func `seconds are shown as a date`(seconds: Int64, expected: String) {
-        #expect(CalendarTime(secondsSinceEpoch: seconds).description == expected)
+        #expect(CalendarTime.text(seconds) == expected)
     }
 
     @Test func `any number of seconds has a date`() {
         for seconds in [Int64.min, .max, .min + 1, .max - 1] {
-            _ = CalendarTime(secondsSinceEpoch: seconds).description
+            #expect(!CalendarTime.text(seconds).isEmpty)
         }
     }
 

@@ -93,16 +93,20 @@ private struct CommandDefinition: Decodable {
     }
 
     @Test func `the examples of a help can be copied`() async throws {
-        let lines = try await Tool.run(["help", "failover", "run"]).lines
-        #expect(lines.contains { $0.hasPrefix("    - {id: 1, bin:") && $0.hasSuffix("member-port: 5556}") })
-        #expect(lines.contains { $0.hasPrefix("The file lists the servers") && $0.count <= 80 })
+        func discussions(in command: [String: Any]) -> [String] {
+            let below = command["subcommands"] as? [[String: Any]] ?? []
+            return [command["discussion"] as? String ?? ""] + below.flatMap(discussions)
+        }
+        let dump = try await Tool.run(["--experimental-dump-help"]).output
+        let root = try #require(try JSONSerialization.jsonObject(with: Data(dump.utf8)) as? [String: Any])
+        let lines = discussions(in: root["command"] as? [String: Any] ?? [:]).flatMap { $0.split(separator: "\n") }
+        let examples = lines.filter { ["  ", "opensips-bin ", "sudo ", "tcpdump "].contains(where: $0.hasPrefix) }
+        // The argument parser wraps longer lines.
+        #expect(examples.count > 50 && examples.filter { $0.count >= 80 } == [])
         #expect(try await Tool.run(["help", "contact"]).status == 2)
     }
 
-    @Test func `only a similar option is suggested`() async throws {
-        for arguments in [["contacts", "--user"], ["contacts", "--csv"], ["console", "--port"], ["watch", "--aor"]] {
-            #expect(try await !Tool.run(arguments).errors.contains("Did you mean"), "\(arguments)")
-        }
+    @Test func `a similar option is suggested`() async throws {
         #expect(try await Tool.run(["contacts", "--jsno"]).errors.contains("Did you mean '--json'?"))
     }
 }

@@ -1,3 +1,4 @@
+import BINFormats
 import BINWeb
 import BINWire
 package import NIOHTTP1

@@ -1,6 +1,7 @@
 import BINFormats
 import BINWeb
 import BINWire
+import FoundationEssentials
 import NIOHTTP1
 
 /// The reason why a request to etcd failed.
@@ -61,19 +62,19 @@ struct EtcdClient {
     }
 
     mutating func isFree(_ key: String) async throws -> Bool {
-        let answer = try await ask("/v3/kv/range", .object([("key", .string(Base64.encode(key)))]))
+        let answer = try await ask("/v3/kv/range", .object([("key", .string(Data(key.utf8).base64EncodedString()))]))
         return answer["kvs"]?.array?.isEmpty ?? true
     }
 
     /// Creates a key that exists as long as the lease. Returns its revision, or nil if the key already exists.
     mutating func create(_ key: String, _ value: String, _ lease: Lease) async throws -> UInt64? {
-        let name = JSONValue.string(Base64.encode(key))
+        let name = JSONValue.string(Data(key.utf8).base64EncodedString())
         let compare = JSONValue.object([
             ("key", name), ("target", .string("CREATE")), ("result", .string("EQUAL")),
             ("create_revision", .number("0")),
         ])
         let put = JSONValue.object([
-            ("key", name), ("value", .string(Base64.encode(value))), ("lease", .number(lease.id)),
+            ("key", name), ("value", .string(Data(value.utf8).base64EncodedString())), ("lease", .number(lease.id)),
         ])
         let answer = try await ask(
             "/v3/kv/txn",

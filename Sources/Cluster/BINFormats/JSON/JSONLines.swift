@@ -1,4 +1,5 @@
 package import BINCapture
+import BINMessages
 import LibC
 
 /// Splits an input into the texts of JSON values: one per line, or one per several lines if it is indented.
@@ -69,19 +70,10 @@ package struct JSONLines: ~Copyable {
 
     /// Returns the number of brackets that a line opens, less those that it closes.
     private static func openBrackets(in line: [UInt8]) -> Int {
-        var (depth, isInString, isEscaped) = (0, false, false)
-        for byte in line {
-            switch byte {
-            case _ where isEscaped: isEscaped = false
-            case UInt8(ascii: "\""): isInString.toggle()
-            case _ where isInString: isEscaped = byte == UInt8(ascii: "\\")
-            case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
-            case UInt8(ascii: "}"), UInt8(ascii: "]"): depth -= 1
-            default: break
-            }
-        }
+        var nesting = JSONNesting()
+        for byte in line { nesting.take(byte) }
         // A string cannot go on in the next line, so nothing completes such a line.
-        return isInString ? -line.count : depth
+        return nesting.isInString ? -line.count : nesting.depth
     }
 
     private mutating func nextLine() throws(CaptureError) -> Item? {

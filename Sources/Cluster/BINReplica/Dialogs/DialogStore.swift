@@ -1,5 +1,6 @@
 import BINMessages
 import BINWire
+import HeapModule
 
 /// The replicated dialogs (Spec/dialog.md). A copy of the store is a snapshot that another task can read.
 public struct DialogStore: Sendable {
@@ -13,7 +14,7 @@ public struct DialogStore: Sendable {
     var serialsByCallID: [[UInt8]: [UInt64]] = [:]
     var serialsByID: [UInt64: UInt64] = [:]
     var linkCounts: [ProfileLink: Int] = [:]
-    var timeouts = DueHeap()
+    var timeouts = Heap<DialogTimeout>()
     var nextSerial: UInt64 = 1
     /// The latest deleted dialogs, which a late packet must not create again; nil unless a follower has this store.
     var ended: RecentValues<Bool>?
@@ -99,12 +100,12 @@ public struct DialogStore: Sendable {
 
     mutating func schedule(_ serial: UInt64, _ dialog: Dialog) {
         guard dialog.state.timeout > 0 else { return }
-        timeouts.insert(UInt64(dialog.state.timeout), serial)
+        timeouts.insert(DialogTimeout(time: UInt64(dialog.state.timeout), serial: serial))
         // Changed timeouts leave their old entries in the heap. If there are too many, the heap is rebuilt.
         if timeouts.count > 2 * dialogs.count + 64 {
-            timeouts = DueHeap()
+            timeouts = Heap()
             for (serial, dialog) in dialogs where dialog.state.timeout > 0 {
-                timeouts.insert(UInt64(dialog.state.timeout), serial)
+                timeouts.insert(DialogTimeout(time: UInt64(dialog.state.timeout), serial: serial))
             }
         }
     }
@@ -114,8 +115,8 @@ public struct DialogStore: Sendable {
     /// Deletes dialogs that timed out at least ``DialogLimits/grace`` seconds ago. `now` is in seconds since 1970.
     mutating func expire(at now: UInt64, into changes: inout ReplicaChanges) {
         removed.removeAll(keepingCapacity: true)
-        while let first = timeouts.first, first.time &+ limits.grace <= now {
-            timeouts.removeFirst()
+        while let first = timeouts.min, first.time &+ limits.grace <= now {
+            timeouts.removeMin()
             guard let dialog = dialogs[first.serial], UInt64(clamping: dialog.state.timeout) == first.time else {
                 continue
             }
@@ -155,32 +156,10 @@ public struct DialogStore: Sendable {
     }
 }
 
-/// A heap of timeouts with the earliest one first.
-struct DueHeap: Sendable {
-    private var entries: [(time: UInt64, serial: UInt64)] = []
+/// The time at which a dialog times out.
+struct DialogTimeout: Comparable, Sendable {
+    let time: UInt64
+    let serial: UInt64
 
-    var count: Int { entries.count }
-    var first: (time: UInt64, serial: UInt64)? { entries.first }
-
-    mutating func insert(_ time: UInt64, _ serial: UInt64) {
-        entries.append((time, serial))
-        var child = entries.count - 1
-        while child > 0, entries[child].time < entries[(child - 1) / 2].time {
-            entries.swapAt(child, (child - 1) / 2)
-            child = (child - 1) / 2
-        }
-    }
-
-    mutating func removeFirst() {
-        guard let last = entries.popLast(), !entries.isEmpty else { return }
-        entries[0] = last
-        var parent = 0
-        while 2 * parent + 1 < entries.count {
-            var child = 2 * parent + 1
-            if child + 1 < entries.count, entries[child + 1].time < entries[child].time { child += 1 }
-            guard entries[child].time < entries[parent].time else { return }
-            entries.swapAt(parent, child)
-            parent = child
-        }
-    }
+    static func < (left: Self, right: Self) -> Bool { (left.time, left.serial) < (right.time, right.serial) }
 }

@@ -1,4 +1,5 @@
 import BINTransport
+import FoundationEssentials
 package import LibC
 import Scheduling
 
@@ -53,7 +54,7 @@ package struct HTTPAccess: Sendable {
         switch parts[0].lowercased() {
         case "bearer": return Array(parts[1].utf8)
         case "basic":
-            let pair = Base64.decode(parts[1])
+            let pair = Data(base64Encoded: String(parts[1])).map { Array($0) }
             return pair?.firstIndex(of: UInt8(ascii: ":")).map { Array(pair?[($0 + 1)...] ?? []) }
         default: return nil
         }

@@ -1,3 +1,4 @@
+import BINFormats
 import BINMember
 import BINTransport
 import BINWeb

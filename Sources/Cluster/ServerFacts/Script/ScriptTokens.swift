@@ -50,7 +50,7 @@ struct ScriptTokens: Sequence, IteratorProtocol {
     private var isDiverted = false
 
     init(_ bytes: [UInt8]) {
-        rest = (String(savedText: bytes).map { Array($0.utf8) } ?? bytes)[...]
+        rest = bytes.trimmingPrefix("\u{FEFF}".utf8)
         line = 1
     }
 

@@ -38,37 +38,25 @@ package struct JSONScanner: ~Escapable {
         while isAllowed, let byte = next, byte == 0x20 || (0x09...0x0D).contains(byte) { position += 1 }
     }
 
-    /// Skips a value of any type. Returns false if there is no value, or if it is nested too deeply.
+    /// Skips a value of any type. Returns false if there is no value, or if it does not end.
     @_lifetime(self: copy self)
-    mutating func skipValue(depth: Int) -> Bool {
+    mutating func skipValue() -> Bool {
         skipSpaces()
-        guard depth < 16, let byte = next else { return false }
-        switch byte {
-        case UInt8(ascii: "\""):
-            return string() != nil
-        case UInt8(ascii: "{"), UInt8(ascii: "["):
-            let isObject = byte == UInt8(ascii: "{")
-            let close = UInt8(ascii: isObject ? "}" : "]")
-            position += 1
-            skipSpaces()
-            if take(close) { return true }
-            repeat {
-                skipSpaces()
-                if isObject {
-                    guard string() != nil else { return false }
-                    skipSpaces()
-                    guard take(UInt8(ascii: ":")) else { return false }
-                }
-                guard skipValue(depth: depth + 1) else { return false }
-                skipSpaces()
-            } while take(UInt8(ascii: ","))
-            return take(close)
-        default:
+        guard let first = next else { return false }
+        if first == UInt8(ascii: "\"") { return string() != nil }
+        guard first == UInt8(ascii: "{") || first == UInt8(ascii: "[") else {
             // The value is a number, true, false or null.
             let start = position
             while let byte = next, isWordByte(byte) { position += 1 }
             return position > start
         }
+        var nesting = JSONNesting()
+        while let byte = next {
+            nesting.take(byte)
+            position += 1
+            if nesting.depth == 0 { return true }
+        }
+        return false
     }
 
     private func isWordByte(_ byte: UInt8) -> Bool {

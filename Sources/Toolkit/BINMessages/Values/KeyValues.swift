@@ -63,7 +63,7 @@ public struct KeyValues: Hashable, Sendable {
                     entries.append((key, .string(string)))
                 } else if let integer = scanner.integer() {
                     entries.append((key, .integer(integer)))
-                } else if !isTolerant || !scanner.skipValue(depth: 0) {
+                } else if !isTolerant || !scanner.skipValue() {
                     return nil
                 } else {
                     isComplete = false

@@ -9,13 +9,7 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
 
     @inline(__always)
     @_lifetime(copy cursor)
-    public init(_ cursor: consuming FieldCursor) { self.init(cursor, version: 0) }
-
-    @inline(__always)
-    @_lifetime(copy cursor)
-    init(_ cursor: consuming FieldCursor, version: Int16) {
-        self.cursor = cursor
-    }
+    public init(_ cursor: consuming FieldCursor) { self.cursor = cursor }
 
     /// Throws an error if bytes are left after the last field.
     @inline(__always)

@@ -5,6 +5,7 @@ import BINFormats
 import BINGossip
 import BINProvisioning
 import BINWire
+import FoundationEssentials
 import LibC
 import ManagementProtocol
 import NIOHTTP1
@@ -112,7 +113,7 @@ struct AgentKeysCommand: AsyncParsableCommand {
     }
 
     private static func lines(in bytes: [UInt8]) -> [String] {
-        (String(savedText: bytes) ?? "").split(whereSeparator: \.isNewline).map(String.init)
+        (String(bytes: bytes, encoding: .utf8) ?? "").split(whereSeparator: \.isNewline).map(String.init)
     }
 
     /// Returns nil for a comment.

@@ -11,7 +11,8 @@ struct SilenceCommand: AsyncParsableCommand {
         commandName: "silence",
         abstract: "Keep the findings of a rule from raising alarms, on all hosts and for a time.",
         discussion: """
-            sudo opensips-bin silence clocks-differ --node 2 --reason 'NTP is being replaced' --for 2d
+            sudo opensips-bin silence clocks-differ --node 2 \\
+                --reason 'NTP is being replaced' --for 2d
             sudo opensips-bin silence clocks-differ --node 2 --end
 
             The findings stay visible as silenced, but cause no alert and no notification. While one of them is a warning or \

@@ -13,8 +13,10 @@ struct DiffCommand: Joining {
         commandName: "diff",
         abstract: "Compare the contacts and the answered calls of live nodes.",
         discussion: """
-            opensips-bin diff --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --mi http://10.0.0.3:8888/mi
-            opensips-bin diff --from 1=bin:127.0.0.1:5555 --from 2=bin:127.0.0.2:5555 --id 10 --listen bin:127.0.0.10:5599
+            opensips-bin diff --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi \\
+                --mi http://10.0.0.3:8888/mi
+            opensips-bin diff --from 1=bin:127.0.0.1:5555 --from 2=bin:127.0.0.2:5555 \\
+                --id 10 --listen bin:127.0.0.10:5599
 
             --mi asks the servers without joining. With --from, or with the nodes of the configuration file, the command joins.
             \(ServerArguments.agentDiscussion)

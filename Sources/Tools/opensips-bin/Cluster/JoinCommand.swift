@@ -14,7 +14,8 @@ struct JoinCommand: Joining {
         commandName: "join",
         abstract: "Join a cluster as a member, and print what happens and what is replicated.",
         discussion: """
-            opensips-bin join --cluster 1 --id 10 --listen bin:127.0.0.1:5599 --from 1=bin:127.0.0.1:5555 --release 4.0
+            opensips-bin join --cluster 1 --id 10 --listen bin:127.0.0.1:5599 \\
+                --from 1=bin:127.0.0.1:5555 --release 4.0
 
             Name every node with --from, because each sends its own changes. With --open, one node is enough if its servers \
             accept new nodes: those without a database, and all before 3.2. Other servers need a row for this node in their \

@@ -14,7 +14,8 @@ struct MessageSendCommand: Joining, JoinsBriefly {
         commandName: "send",
         abstract: "Send a message to the script of a node, and print the reply.",
         discussion: """
-            opensips-bin message send reload --wait --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555 --release 4.0
+            opensips-bin message send reload --wait --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555 --release 4.0
 
             The message raises the event E_CLUSTERER_REQ_RECEIVED on the node.
 

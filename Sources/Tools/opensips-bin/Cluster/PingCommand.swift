@@ -8,7 +8,8 @@ struct PingCommand: Joining, JoinsBriefly {
         commandName: "ping",
         abstract: "Ping a node as a member of its cluster.",
         discussion: """
-            opensips-bin ping --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --release 4.0 --count 5
+            opensips-bin ping --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599 --release 4.0 --count 5
 
             Exit status: 0 every PING was answered, 1 the node could not be reached, 2 wrong usage, 3 an answer is missing.
             """)

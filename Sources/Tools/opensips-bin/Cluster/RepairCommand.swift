@@ -18,8 +18,10 @@ struct RepairCommand: Joining {
         discussion: """
             opensips-bin repair --right 1
             opensips-bin repair --right 1 --aor alice --apply
-            opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
-            opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 10 --listen bin:10.0.0.1:5599 --restarted none
+            opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi \\
+                --mi http://10.0.0.2:8888/mi --since 12:01 --apply
+            opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 \\
+                --id 10 --listen bin:10.0.0.1:5599 --restarted none
 
             Prints what it would write. Only --apply writes that.
 

@@ -21,7 +21,8 @@ struct TagListCommand: AsyncParsableCommand {
         discussion: """
             sudo opensips-bin tag
             opensips-bin tag capture.pcap
-            opensips-bin tag --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555
+            opensips-bin tag --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555
 
             \(ServerArguments.discussion) A server knows only whether a tag is active on itself.
             \(ServerArguments.agentDiscussion)
@@ -116,7 +117,8 @@ struct TagActivateCommand: Joining, JoinsBriefly {
         commandName: "activate",
         abstract: "Activate a sharing tag here, and keep it until interrupted.",
         discussion: """
-            opensips-bin tag activate vip --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555 --release 4.0
+            opensips-bin tag activate vip --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555 --release 4.0
 
             The tag becomes inactive on the node that had it. When this command ends, the tag is active nowhere until a node \
             activates it: the protocol has no message for returning a tag. If another node activates the tag meanwhile, the \

@@ -13,7 +13,8 @@ struct TopologyCommand: Joining {
         discussion: """
             sudo opensips-bin topology
             opensips-bin topology capture.pcap
-            opensips-bin topology --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --dot | dot -Tsvg
+            opensips-bin topology --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599 --dot | dot -Tsvg
 
             \(ServerArguments.discussion) The links are those that servers call up; doctor checks that they deliver.
             \(ServerArguments.agentDiscussion)

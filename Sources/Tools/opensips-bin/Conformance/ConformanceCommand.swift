@@ -13,9 +13,11 @@ struct ConformanceCommand: AsyncParsableCommand {
         commandName: "conformance",
         abstract: "Test a live node of any implementation against the specification.",
         discussion: """
-            opensips-bin conformance --target bin:127.0.0.1:5555 --release 4.0 --cluster 1 --id 10
+            opensips-bin conformance --target bin:127.0.0.1:5555 --release 4.0 \\
+                --cluster 1 --id 10
 
-            opensips-bin conformance --target bin:127.0.0.1:5555 --cluster 1 --id 10 --gossip
+            opensips-bin conformance --target bin:127.0.0.1:5555 --cluster 1 --id 10 \\
+                --gossip
 
             opensips-bin conformance --target tcp:127.0.0.1:5555 --acknowledged
 

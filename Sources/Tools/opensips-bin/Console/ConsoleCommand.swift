@@ -13,7 +13,8 @@ struct ConsoleCommand: Joining {
         discussion: """
             sudo opensips-bin console
             opensips-bin console capture.pcap
-            opensips-bin console --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555
+            opensips-bin console --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555
             opensips-bin console --store mirror.db
 
             Serves a page at http://127.0.0.1:8080 until it is interrupted, and an API for other programs: see /openapi.json \

@@ -21,7 +21,8 @@ struct DoctorCommand: Joining {
             opensips-bin doctor capture.pcap
             opensips-bin doctor sip1.cfg sip2.cfg
             journalctl -u opensips | opensips-bin doctor -
-            opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555
+            opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555
             opensips-bin doctor --explain stuck-link
 
             Prints each finding with its place, its effect on phones and calls, the evidence, and the remedy. The most harmful \
@@ -37,7 +38,7 @@ struct DoctorCommand: Joining {
             A capture should last two minutes, because a failed link is silent for one. It should have the traffic of the \
             cluster and all attempts to connect, also those to wrong ports:
 
-            tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'
+            tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]).replacing(" or ", with: "\n    or "))'
 
             With --from, the command joins a live cluster as a member, looks for half a minute, and leaves. It asks each \
             node for its phones and calls, and compares them. --mi reads the management interfaces of servers, too. \

@@ -18,12 +18,14 @@ struct FailoverRunCommand: AsyncParsableCommand {
               tags:
                 - name: vip
                   preference: [1, 2]            # the best server first
-                  back-after: 300               # seconds; without it, a tag stays where it is
+                  back-after: 300               # seconds; without it, a tag stays
                   address: 10.0.0.100/24        # the owner adds it, and announces it
                   interface: eth0
               nodes:
-                - {id: 1, bin: "bin:10.0.0.1:5555", mi: "http://127.0.0.1:8888/mi", ip: 10.0.0.1, member: 11, member-port: 5556}
-                - {id: 2, bin: "bin:10.0.0.2:5555", mi: "http://127.0.0.1:8888/mi", ip: 10.0.0.2, member: 12, member-port: 5556}
+                - {id: 1, bin: "bin:10.0.0.1:5555", mi: "http://127.0.0.1:8888/mi",
+                   ip: 10.0.0.1, member: 11, member-port: 5556}
+                - {id: 2, bin: "bin:10.0.0.2:5555", mi: "http://127.0.0.1:8888/mi",
+                   ip: 10.0.0.2, member: 12, member-port: 5556}
                 - {id: 3, ip: 10.0.0.3}         # a witness: it has no server
 
             Configure each tag as backup on all servers, and add the members 11 and 12 to their table clusterer. With 'lease: 2', \

@@ -16,7 +16,8 @@ struct GossipRunCommand: AsyncParsableCommand {
         commandName: "run",
         abstract: "Join the gossip: membership, shared state, and flags that one node owns at a time (default).",
         discussion: """
-            opensips-bin gossip --id 3 --listen bin:127.0.0.1:5703 --from 1=bin:127.0.0.1:5701 --flag nat-ping=1,2,3:quorum --http 8083
+            opensips-bin gossip --id 3 --listen bin:127.0.0.1:5703 \\
+                --from 1=bin:127.0.0.1:5701 --flag nat-ping=1,2,3:quorum --http 8083
 
             One node with --from is enough. It sends the state of the cluster; no other node needs a change or a restart. With --memory the \
             node finds the others again after all nodes were down, and can vote on a quorum flag at once after a restart.

@@ -3,6 +3,7 @@ import BINFormats
 import BINGossip
 import BINNode
 import BINWire
+import FoundationEssentials
 import LibC
 
 /// A file with the keys that all members of a gossip share.
@@ -20,8 +21,11 @@ struct KeyFile: Sendable {
             do { bytes = try contents ?? WholeFile(path).contents(upTo: 1 << 20) } catch {
                 throw ValidationError("cannot read the key file \(path): \(error)")
             }
+            guard let text = String(bytes: bytes, encoding: .utf8) else {
+                throw ValidationError("the key file \(path) is not UTF-8")
+            }
             do throws(GossipKeyError) {
-                return try GossipKeys(parsing: String(savedText: bytes) ?? String(decoding: bytes, as: UTF8.self))
+                return try GossipKeys(parsing: text)
             } catch {
                 throw ValidationError("cannot use the key file \(path): \(error)")
             }

@@ -15,7 +15,8 @@ struct MirrorCommand: Joining {
         abstract: "Keep a live copy of a cluster's contacts, dialogs and counters in SQLite or Redis.",
         discussion: """
             sudo opensips-bin mirror --to sqlite:mirror.db
-            opensips-bin mirror --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --to sqlite:mirror.db
+            opensips-bin mirror --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599 --to sqlite:mirror.db
             opensips-bin mirror --config cluster.yaml --to redis://127.0.0.1:6379
 
             Without --from or configured nodes, the command follows the agent of this machine. Without an agent, it lists the \

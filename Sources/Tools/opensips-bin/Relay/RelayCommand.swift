@@ -19,7 +19,8 @@ struct RelayRunCommand: Joining {
         abstract: "Join a cluster and translate contacts between its releases, until the upgrade is complete.",
         discussion: """
             opensips-bin relay --config cluster.yaml
-            opensips-bin relay --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 10 --listen bin:10.0.0.10:5555
+            opensips-bin relay --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 \\
+                --id 10 --listen bin:10.0.0.10:5555
 
             Servers of 3.5 and earlier ignore the contacts of 3.6 and later. While a cluster has both, the relay sends these \
             contacts again in the form that the old servers read. It also sends all contacts to a server that cannot get them from \

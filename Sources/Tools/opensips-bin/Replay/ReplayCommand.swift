@@ -7,7 +7,8 @@ struct ReplayCommand: AsyncParsableCommand {
         abstract: "Send the packets of a capture again, in their order.",
         discussion: """
             opensips-bin replay X.pcap --to tcp:127.0.0.1:5555 --speed 10x
-            opensips-bin replay X.pcap --to udp:127.0.0.1:5555 --filter 'source=1 && message=contact-*'
+            opensips-bin replay X.pcap --to udp:127.0.0.1:5555 \\
+                --filter 'source=1 && message=contact-*'
 
             All packets go to one target, whatever their original receiver was; --filter selects packets. A node accepts only \
             packets from nodes that it knows and that are addressed to itself: --id, --to-node and --cluster change these ids. \

@@ -9,7 +9,8 @@ struct ContactsCommand: JoiningForRecords {
         discussion: """
             sudo opensips-bin contacts --aor alice@example.org
             opensips-bin contacts x.pcap --at 12:01:56
-            opensips-bin contacts --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599
+            opensips-bin contacts --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599
             opensips-bin contacts --store redis://127.0.0.1:6379
             opensips-bin contacts --store mirror.db
 
@@ -64,7 +65,8 @@ struct DialogsCommand: JoiningForRecords {
         discussion: """
             sudo opensips-bin dialogs
             opensips-bin dialogs x.pcap --at 12:01:56
-            opensips-bin dialogs --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599
+            opensips-bin dialogs --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599
 
             See contacts --help. Dialogs are replicated when they are confirmed. Of several with one Call-ID, the management \
             interface answers --call-id with the first.

@@ -14,7 +14,8 @@ struct ProfilesCommand: JoiningForRecords {
         abstract: "Print the number of calls by dialog profile: of a live cluster, a node in a capture, or a store.",
         discussion: """
             sudo opensips-bin profiles
-            opensips-bin profiles --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --release 4.0
+            opensips-bin profiles --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599 --release 4.0
             opensips-bin profiles x.pcap --node 3 --at +60
             opensips-bin profiles --store mirror.db
 
@@ -81,7 +82,8 @@ struct PipesCommand: JoiningForRecords {
         abstract: "Print rate-limit pipes with their counters: of a live cluster, a node in a capture, or a store.",
         discussion: """
             sudo opensips-bin pipes
-            opensips-bin pipes --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.2:5599 --release 4.0
+            opensips-bin pipes --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.2:5599 --release 4.0
             opensips-bin pipes x.pcap --node 3 --at +60
             opensips-bin pipes --store mirror.db
 

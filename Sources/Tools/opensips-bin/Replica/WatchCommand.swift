@@ -14,7 +14,8 @@ struct WatchCommand: Joining {
         abstract: "Print the contacts, calls and counters of a cluster, and then each change.",
         discussion: """
             sudo opensips-bin watch
-            opensips-bin watch --from 1=bin:127.0.0.1:5555 --id 10 --listen bin:127.0.0.10:5555 --only contact --json
+            opensips-bin watch --from 1=bin:127.0.0.1:5555 --id 10 \\
+                --listen bin:127.0.0.10:5555 --only contact --json
             opensips-bin watch x.pcap
 
             Prints the present records as added, then 'current', and then each record that is added, updated, removed or \

@@ -10,10 +10,11 @@ struct SendCommand: AsyncParsableCommand {
         commandName: "send",
         abstract: "Send packets, made from JSON lines or from options.",
         discussion: """
-            opensips-bin inspect --json X.pcap | jq -c '…' | opensips-bin send --to tcp:127.0.0.1:5555 -
+            opensips-bin inspect --json X.pcap | jq -c '…' | opensips-bin send \\
+                --to tcp:127.0.0.1:5555 -
 
-            opensips-bin send contact --to tcp:127.0.0.1:5555 --id 2 --to-node 1 --release 4.0 --aor alice --contact \
-            sip:alice@10.0.0.1
+            opensips-bin send contact --to tcp:127.0.0.1:5555 --id 2 --to-node 1 \\
+                --release 4.0 --aor alice --contact sip:alice@10.0.0.1
 
             The default subcommand is 'lines'. OpenSIPS accepts packets only from members of its cluster: use --as-member to join \
             it.

@@ -10,10 +10,12 @@ struct SendContactCommand: AsyncParsableCommand {
         commandName: "contact",
         abstract: "Register, change or remove contacts on a node.",
         discussion: """
-            opensips-bin send contact --to udp:127.0.0.1:5555 --release 2.1 --aor alice --contact sip:alice@10.0.0.1
+            opensips-bin send contact --to udp:127.0.0.1:5555 --release 2.1 --aor alice \\
+                --contact sip:alice@10.0.0.1
 
-            opensips-bin send contact --to tcp:127.0.0.1:5555 --as-member bin:127.0.0.2:5555 --id 2 --to-node 1 \
-            --release 4.0 --aor user{n} --contact sip:user{n}@10.0.0.1 --count 100000
+            opensips-bin send contact --to tcp:127.0.0.1:5555 \\
+                --as-member bin:127.0.0.2:5555 --id 2 --to-node 1 --release 4.0 \\
+                --aor user{n} --contact sip:user{n}@10.0.0.1 --count 100000
 
             With --count, {n} in --aor, --contact, --call-id and --received becomes the number of the contact, from 1 on. As \
             OpenSIPS does, the command sends the AoR before its first contact.

@@ -10,8 +10,8 @@ struct SendProfileCommand: AsyncParsableCommand {
         commandName: "profile",
         abstract: "Send the number of dialogs in a dialog profile.",
         discussion: """
-            opensips-bin send profile --to tcp:127.0.0.1:5555 --id 2 --to-node 1 --release 3.4 --profile trunk --value a \
-            --count 17
+            opensips-bin send profile --to tcp:127.0.0.1:5555 --id 2 --to-node 1 \\
+                --release 3.4 --profile trunk --value a --count 17
 
             The number replaces the previous one of the same node. It expires after 10 s; from 3.3 on, OpenSIPS repeats it every \
             200 ms.
@@ -51,8 +51,8 @@ struct SendPipeCommand: AsyncParsableCommand {
         commandName: "pipe",
         abstract: "Send the counter of a rate-limit pipe.",
         discussion: """
-            opensips-bin send pipe --to tcp:127.0.0.1:5555 --id 2 --to-node 1 --release 4.0 --name trunk --limit 100 \
-            --algorithm tailDrop --count 17
+            opensips-bin send pipe --to tcp:127.0.0.1:5555 --id 2 --to-node 1 \\
+                --release 4.0 --name trunk --limit 100 --algorithm tailDrop --count 17
 
             Exit status: see send --help.
             """)

@@ -12,7 +12,8 @@ struct AgentSetupCommand: AsyncParsableCommand {
         abstract: "Set up the agent of this host: its key, its token, its configuration and its service.",
         discussion: """
             sudo opensips-bin agent setup
-            sudo opensips-bin agent setup --tag vip --address 10.0.0.100/24 --witness-ip 10.0.0.3
+            sudo opensips-bin agent setup --tag vip --address 10.0.0.100/24 \\
+                --witness-ip 10.0.0.3
 
             Run it on one host first. It then prints the command for the others. \
             It shows what the servers need, and its plan, before it changes anything, and asks. Without a terminal, it changes nothing unless it gets --yes.

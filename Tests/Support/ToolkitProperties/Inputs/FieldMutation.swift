@@ -11,6 +11,12 @@ package struct FieldMutation {
     /// The size in bytes of the length field before a string.
     package let prefix: Int
 
+    package init(bytes: [UInt8], nodes: [FieldNode], prefix: Int) {
+        self.bytes = bytes
+        self.nodes = nodes
+        self.prefix = prefix
+    }
+
     /// Numbers with which the code under test compares values, such as limits.
     private static let edges: [Int32] = [
         0, 1, -1, 2, 3, 7, 8, 16, 127, 128, 255, 256, 257, 1000, 32_767, 32_768, 65_515, 65_535, 65_536, .max, .min,

@@ -50,8 +50,7 @@ extension SeededRandom {
     /// Returns true with a probability of 1 to `count`.
     package mutating func oneIn(_ count: Int) -> Bool { below(count) == 0 }
 
-    /// Returns a number from 0 up to, but not including, `limit`.
-    package mutating func below(_ limit: Int) -> Int { Int(truncatingIfNeeded: next() % UInt64(max(1, limit))) }
-
-    package mutating func bytes(_ count: Int) -> [UInt8] { (0..<max(0, count)).map { _ in UInt8(truncatingIfNeeded: next()) } }
+    package mutating func bytes(_ count: Int) -> [UInt8] {
+        (0..<max(0, count)).map { _ in UInt8(truncatingIfNeeded: next()) }
+    }
 }

@@ -108,13 +108,11 @@ extension DiagnosticRule {
         }
         let byLink = Dictionary(grouping: signs) { $0.link.map { min($0, $0.reversed) } }
         return byLink.keys.compactMap { $0 }.sorted().map { pair in
-            let hasDetour = cluster.hasDetour(pair)
-            return Finding(
-                .missingLink, hasDetour ? .warning : .critical, Finding.Place(link: pair),
+            Finding(
+                .missingLink, cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(link: pair),
                 since: byLink[pair]?.map(\.time).min(),
                 summary: "\(cluster.names([pair.from, pair.to]).capitalizedFirst) run, but have no link to each other.",
-                effect: hasDetour
-                    ? ObservedCluster.detourEffect : ObservedCluster.linkEffect,
+                effect: cluster.effect(ofBroken: pair),
                 evidence: byLink[pair] ?? [],
                 remedy:
                     "The packets do not show why. Look for a firewall rule, and compare the URLs that both nodes list. "
