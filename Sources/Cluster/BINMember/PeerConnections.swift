@@ -40,10 +40,7 @@ package final class PeerConnections: Sendable {
         #endif
         var client = configuration
         // After a reconnect, the state machine creates new packets. Unsent older ones are outdated.
-        client.resendsUncertain = false
-        // A peer that reads slowly must not delay the end of the node.
-        client.drainsWhilePeerReads = false
-        client.keepsQueue = false
+        client.mode = .perConnection
         client.limits.idleTimeout = nil
         self.server = server
         self.client = client

@@ -11,13 +11,6 @@ import Synchronization
 /// try await listener.receive { packet in print(packet.count) }
 /// ```
 public struct PacketListener: Service {
-    private struct Failure: Error, CustomStringConvertible {
-        let description: String
-    }
-
-    /// The limits, the certificates and the time for closing.
-    public typealias Configuration = TCPServer.Configuration
-
     /// The local address. If port 0 was requested, it has the port that the system chose.
     public let endpoint: BINEndpoint
     private let socket: any ListeningSocket
@@ -27,22 +20,21 @@ public struct PacketListener: Service {
     /// - Parameters:
     ///   - address: a text such as `udp:0.0.0.0:5555`, `tcp:[::1]:5555` or `tls:10.0.0.7:5556`.
     ///   - configuration: UDP ignores the settings for connections.
-    public init(on address: String, configuration: TCPServer.Configuration = TCPServer.Configuration()) async throws {
+    public init(on address: String, configuration: Configuration = Configuration()) async throws {
         try await self.init(on: BINEndpoint(parsing: address), configuration: configuration, inbox: nil)
     }
 
-    package init(on endpoint: BINEndpoint, configuration: TCPServer.Configuration, inbox: PacketInbox?) async throws {
-        let datagrams = endpoint.transport == .udp ? UDPTransport.Configuration(configuration) : nil
-        logger = datagrams?.logger ?? configuration.logger
+    package init(on endpoint: BINEndpoint, configuration: Configuration, inbox: PacketInbox?) async throws {
+        logger = configuration.logger
         do {
             socket =
-                if let datagrams {
-                    try await UDPTransport.bind(to: endpoint, configuration: datagrams, inbox: inbox)
+                if endpoint.transport == .udp {
+                    try await UDPTransport.bind(to: endpoint, configuration: configuration.datagrams, inbox: inbox)
                 } else {
-                    try await TCPServer.bind(to: endpoint, configuration: configuration, inbox: inbox)
+                    try await TCPServer.bind(to: endpoint, configuration: configuration.server, inbox: inbox)
                 }
         } catch {
-            throw Failure(description: "cannot listen on \(endpoint): \(SocketFailure(error))")
+            throw TransportError(error).prefixed("cannot listen on \(endpoint)")
         }
         let local = socket.localAddress
         self.endpoint = BINEndpoint(endpoint.transport, host: local.ipAddress ?? endpoint.host, port: local.port)
@@ -57,7 +49,7 @@ public struct PacketListener: Service {
     ///
     /// A packet counts as delivered when `body` has returned. An error or a cancellation closes the listener at once.
     /// The packets that remain count as ``TransportMetric/packetsLost``, unless their sender will repeat them.
-    /// - Throws: the error of `body`; or an error if closing has lost packets, or if an earlier call has ended the listener.
+    /// - Throws: the error of `body`; or a ``TransportError`` if closing has lost packets, or if an earlier call has ended the listener.
     public nonisolated(nonsending) func receive(_ body: nonisolated(nonsending) ([UInt8]) async throws -> Void)
         async throws
     {
@@ -68,7 +60,9 @@ public struct PacketListener: Service {
     public nonisolated(nonsending) func receive(
         withPeer body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void
     ) async throws {
-        guard calls.begin() else { throw Failure(description: "cannot receive on \(endpoint): the listener is closed") }
+        guard calls.begin() else {
+            throw TransportError(.closed, "cannot receive on \(endpoint): the listener is closed")
+        }
         var unhandled = 0
         defer { noteUnread(unhandled + (calls.end() ? packets.unacknowledgedPackets : 0)) }
         try await deliver(to: body, unhandled: &unhandled)
@@ -102,7 +96,7 @@ public struct PacketListener: Service {
     public func run() async throws { try await socket.run() }
 
     /// Stops listening. ``receive(_:)`` still delivers what senders have written, and then returns. If packets still arrive
-    /// after ``TCPServer/Configuration/drainTimeout``, it throws.
+    /// after ``Configuration/drainTimeout``, it throws.
     public func close() { socket.close() }
 }
 
@@ -139,16 +133,3 @@ private protocol ListeningSocket: Service {
 extension TCPServer: ListeningSocket {}
 
 extension UDPTransport: ListeningSocket {}
-
-extension UDPTransport.Configuration {
-    fileprivate init(_ server: TCPServer.Configuration) {
-        self.init()
-        (framing, detectsFraming) = (server.framing, server.detectsFraming)
-        // The default logger has the label of TCP.
-        let isDefault = server.logger.label == TCPServer.Configuration().logger.label
-        if isDefault { logger.logLevel = server.logger.logLevel } else { logger = server.logger }
-        limits.packetsPerSecond = server.limits.packetsPerSecond
-        limits.maximumPacketLength = server.limits.maximumPacketLength
-        limits.unpacksEnvelopes = server.limits.unpacksEnvelopes
-    }
-}

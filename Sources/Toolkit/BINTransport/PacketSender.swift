@@ -63,7 +63,8 @@ public struct PacketSender: Sendable {
     #endif
 
     public init(to target: BINEndpoint, compression: PacketCompression? = nil) {
-        (self.target, self.compression) = (target, compression)
+        self.target = target
+        self.compression = compression
         logger.logLevel = .warning
     }
 
@@ -91,9 +92,13 @@ public struct PacketSender: Sendable {
 
     /// - Parameter isStopped: whether to give up after the next failed attempt to connect.
     package func outlet(isStopped: @escaping @Sendable () -> Bool = { false }) async throws -> any PacketOutlet {
-        guard target.transport == .udp else { return try StreamOutlet(self, isStopped: isStopped) }
-        guard !acknowledged else { throw DatagramOutlet.cannotAcknowledge }
-        return try await DatagramOutlet(self)
+        do {
+            guard target.transport == .udp else { return try StreamOutlet(self, isStopped: isStopped) }
+            guard !acknowledged else { throw DatagramOutlet.cannotAcknowledge }
+            return try await DatagramOutlet(self)
+        } catch {
+            throw SendError.failed(TransportError(error))
+        }
     }
 }
 
@@ -114,5 +119,5 @@ package struct OutletReport: Sendable {
     package var sent = 0
     package var lost = 0
     /// The first reason why packets may be lost.
-    package var failure: String?
+    package var failure: TransportError?
 }

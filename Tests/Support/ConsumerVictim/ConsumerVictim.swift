@@ -16,7 +16,7 @@ struct ConsumerVictim {
         for descriptor in 3..<CInt(min(sysconf(CInt(_SC_OPEN_MAX)), 65536)) where fcntl(descriptor, F_GETFD) == 0 {
             close(descriptor)
         }
-        var configuration = TCPServer.Configuration()
+        var configuration = PacketListener.Configuration()
         configuration.logger.logLevel = .error
         let listener = try await PacketListener(on: "tcp:127.0.0.1:\(words[1])", configuration: configuration)
         let file = open(words[2], O_WRONLY | O_APPEND | O_CREAT, 0o600)

@@ -6,7 +6,8 @@ extension FuzzProperty {
     private static let others: [FuzzProperty] = [
         .replica, .follower, .localChanges, .gossip, .failover, .relay, .requestTarget, .provisioning, .management,
         .agent, .changeLogs, .healing, .syncScheduler, .serverScript, .pastedText, .text, .json, .jsonInput, .keyTables,
-        .duties, .sipSyntax, .frames, .streams, .schema, .customMessage, .filter, .httpRequest, .httpBody, .cInterface, .doctor,
+        .duties, .sipSyntax, .frames, .streams, .schema, .customMessage, .filter, .httpRequest, .httpBody, .cInterface,
+        .doctor,
         .operations, .merging,
     ]
 

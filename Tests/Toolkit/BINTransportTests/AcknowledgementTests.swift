@@ -144,9 +144,9 @@ import Testing
     @Test func `settings that cannot acknowledge are refused`() async throws {
         var sender = try PacketSender(to: "udp:127.0.0.1:9")
         sender.acknowledged = true
-        await #expect(throws: SendError.failed("acknowledged delivery needs TCP or TLS, not UDP")) {
-            try await sender.withConnection { _ in }
-        }
+        let error = await #expect(throws: SendError.self) { try await sender.withConnection { _ in } }
+        #expect(error?.code == .invalidConfiguration)
+        #expect(error?.description == "sending failed: acknowledged delivery needs TCP or TLS, not UDP")
         await #expect(throws: SendError.self) { try await TCPClient(anyPort).waitForDelivery() }
         var configuration = TCPClient.Configuration()
         (configuration.acknowledged, configuration.overflow) = (true, .dropOldest)

@@ -23,7 +23,7 @@ import Testing
 
     @Test(arguments: transports)
     func `packets arrive in order and in fewer bytes, without waiting at the end`(transport: String) async throws {
-        var configuration = TCPServer.Configuration()
+        var configuration = PacketListener.Configuration()
         var sender = PacketSender(to: anyPort, compression: endless)
         #if TLS
             sender.tls = TLSOptions(

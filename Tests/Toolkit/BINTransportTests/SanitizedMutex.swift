@@ -1,1 +1,1 @@
-../../../Sources/Toolkit/BINTransport/SanitizedMutex.swift
+../../../Sources/Toolkit/BINTransport/Sockets/SanitizedMutex.swift

@@ -46,20 +46,24 @@ import Testing
         try await client.send(packet())
         client.shutdown()
         await #expect(throws: SendError.self) { try await client.run() }
-        await #expect(throws: SendError.failed("cannot connect to \(target): connection refused")) {
+        let error = await #expect(throws: SendError.self) {
             try await PacketSender(to: target).withConnection {
                 while true { try await $0.send(packet(length: 60_000)) }
             }
         }
+        #expect(error?.code == .connectionRefused)
+        #expect(error?.description == "sending failed: cannot connect to \(target): connection refused")
     }
 
     @Test(arguments: [nil, PacketCompression.deflate])
     func `a sender throws if the system refuses a datagram`(compression: PacketCompression?) async {
-        await #expect(throws: SendError.failed("invalid argument")) {
+        let error = await #expect(throws: SendError.self) {
             try await PacketSender(to: "udp:127.0.0.1:0", compression: compression).withConnection {
                 try await $0.send(packet())
             }
         }
+        #expect(error?.code == .systemError)
+        #expect(error?.description == "sending failed: invalid argument")
     }
 
     @Test(arguments: [true, false]) func `a server sends its queued answers before it closes`(peerReads: Bool)

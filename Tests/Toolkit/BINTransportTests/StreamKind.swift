@@ -32,10 +32,10 @@ struct StreamKind: CustomTestStringConvertible, Sendable {
         }
     #endif
 
-    func listener(port: Int = 0, _ change: (inout TCPServer.Configuration) -> Void = { _ in }) async throws
+    func listener(port: Int = 0, _ change: (inout PacketListener.Configuration) -> Void = { _ in }) async throws
         -> PacketListener
     {
-        var configuration = TCPServer.Configuration()
+        var configuration = PacketListener.Configuration()
         (configuration.drainTimeout, configuration.limits.packetTimeout) = (busyLimit, busyLimit)
         #if TLS
             configuration.tls = tls

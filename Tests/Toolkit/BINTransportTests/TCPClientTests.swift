@@ -50,7 +50,8 @@ import Testing
         try await client.send(packet(length: 65515))
         #expect(throws: TransportError.self) { try TCPClient(BINEndpoint(.udp, host: "h")) }
         configuration.framing = .v2_1
-        #expect(throws: TransportError.wrongFraming) { try TCPClient(anyPort, configuration: configuration) }
+        let error = #expect(throws: TransportError.self) { try TCPClient(anyPort, configuration: configuration) }
+        #expect(error?.code == .invalidConfiguration)
     }
 
     /// Like `withClient`, but expects that the shutdown reports unsent packets.

@@ -184,7 +184,7 @@
 
         @Test(arguments: [true, false])
         func `a sender throws if either side refuses the other's certificate`(trustsServer: Bool) async throws {
-            var configuration = TCPServer.Configuration()
+            var configuration = PacketListener.Configuration()
             configuration.tls = server
             let listener = try await PacketListener(on: "tls:127.0.0.1:0", configuration: configuration)
             async let _ = listener.run()

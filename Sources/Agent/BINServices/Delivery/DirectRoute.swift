@@ -8,7 +8,7 @@ struct DirectRoute: DeliveryRoute {
 
     func run(_ feed: @escaping @Sendable () async -> Bool) async -> PacketDelivery.Outcome {
         let report = await outlet.run { _ = await feed() }
-        return PacketDelivery.Outcome(sent: report.sent, lost: report.lost, failure: report.failure)
+        return PacketDelivery.Outcome(sent: report.sent, lost: report.lost, failure: report.failure?.description)
     }
 
     nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) { try await outlet.send(packet) }

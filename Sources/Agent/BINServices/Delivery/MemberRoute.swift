@@ -72,7 +72,7 @@ final class MemberRoute: DeliveryRoute {
         do throws(NodeError) {
             try await session.node.sendPaced(&packets, to: target)
         } catch {
-            throw .failed("\(error)")
+            throw .failed(TransportError(.packetsLost, "\(error)"))
         }
     }
 

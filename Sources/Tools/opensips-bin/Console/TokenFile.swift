@@ -21,7 +21,9 @@ func ownToken(in path: String) throws -> String {
 
 /// Returns the token in the content of a file.
 func token(in bytes: [UInt8], of path: String) throws -> String {
-    guard let text = String(bytes: bytes, encoding: .utf8) else { throw CommandFailure("the token in \(path) is not UTF-8") }
+    guard let text = String(bytes: bytes, encoding: .utf8) else {
+        throw CommandFailure("the token in \(path) is not UTF-8")
+    }
     var line = text.drop(while: \.isWhitespace).prefix { !$0.isNewline && $0 != "\0" }
     while line.last?.isWhitespace == true { line.removeLast() }
     guard line.utf8.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }

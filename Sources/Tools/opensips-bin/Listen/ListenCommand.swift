@@ -125,7 +125,7 @@ struct ListenCommand: AsyncParsableCommand {
     }
 
     private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> PacketListener {
-        var configuration = TCPServer.Configuration()
+        var configuration = PacketListener.Configuration()
         (configuration.detectsFraming, configuration.acknowledges) = (true, true)
         configuration.limits = limits.limits
         // The output shows each envelope with its packets, and the capture file keeps it as it arrived.

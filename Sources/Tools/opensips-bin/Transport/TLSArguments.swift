@@ -82,7 +82,7 @@ protocol SecuredConfiguration {
     #endif
 }
 
-extension TCPServer.Configuration: SecuredConfiguration {}
+extension PacketListener.Configuration: SecuredConfiguration {}
 extension PacketSender: SecuredConfiguration {}
 extension ClusterNode.Configuration: SecuredConfiguration {}
 extension GossipNode.Configuration: SecuredConfiguration {}

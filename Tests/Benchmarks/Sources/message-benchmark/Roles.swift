@@ -39,7 +39,7 @@ enum Roles {
 
     /// Prints its port. After `count` messages, prints how many were in their place. Runs until it is stopped.
     private static func receive(count: Int) async throws {
-        var configuration = TCPServer.Configuration()
+        var configuration = PacketListener.Configuration()
         configuration.logger.logLevel = .warning
         let listener = try await PacketListener(on: "tcp:127.0.0.1:0", configuration: configuration)
         say(listener.endpoint.port)

@@ -1,0 +1,115 @@
+import BINWire
+import Logging
+import Synchronization
+
+/// Sends the packets of a ``PacketSender`` over TCP or TLS.
+final class StreamOutlet: PacketOutlet {
+    private let sender: PacketSender
+    private let isStopped: @Sendable () -> Bool
+    private let client: TCPClient
+
+    init(_ sender: PacketSender, isStopped: @escaping @Sendable () -> Bool) throws {
+        self.sender = sender
+        self.isStopped = isStopped
+        var configuration = TCPClient.Configuration()
+        configuration.framing = sender.framing
+        configuration.compression = sender.compression
+        configuration.mode = sender.acknowledged ? .acknowledged : .failingAtLoss
+        configuration.localAddress = sender.source
+        configuration.writeTimeout = sender.writeTimeout
+        configuration.drainTimeout = sender.drainTimeout
+        configuration.connectTimeout = min(configuration.connectTimeout, sender.connectTimeout)
+        configuration.backoff.maximum = .seconds(1)
+        configuration.logger = sender.logger
+        #if TLS
+            configuration.tls = sender.tls
+        #endif
+        client = try TCPClient(sender.target, configuration: configuration)
+    }
+
+    var counters: TransportCounters { client.counters }
+    var deliveredCount: Int { Int(client.confirmedThrough) }
+
+    nonisolated(nonsending) func run(_ feed: nonisolated(nonsending) () async -> Void) async -> OutletReport {
+        // Discards packets from the peer. If they stayed unread, its send buffer could fill up and block it.
+        client.packets.finish()
+        async let failure = failureOfClient()
+        async let watching = watch()
+        await feed()
+        // After a loss, waiting for the receiver's return would only delay the error.
+        if client.firstLoss.withLock({ $0 }) != nil, !client.isConnected { client.abort() } else { client.shutdown() }
+        var (report, last) = await (watching, failure)
+        if let cause = report.failure, sender.acknowledged, report.lost > 0 {
+            report.failure = cause.prefixed("\(report.lost) of the packets were not acknowledged")
+        }
+        report.failure = report.failure ?? last
+        report.sent = sender.acknowledged ? deliveredCount : counters.value(.packetsSent)
+        return report
+    }
+
+    private func failureOfClient() async -> TransportError? {
+        do { try await client.run() } catch SendError.failed(let reason) { return reason } catch {
+            return TransportError(error)
+        }
+        return nil
+    }
+
+    /// Records lost packets and connection errors. Gives up if no connection works in time.
+    private func watch() async -> OutletReport {
+        var report = OutletReport()
+        func note(_ reason: TransportError?) { report.failure = report.failure ?? reason }
+        var deadline = ContinuousClock.now + sender.connectTimeout
+        var confirmedBefore: UInt64?
+        for await event in client.events {
+            sender.onEvent?(event)
+            switch event {
+            case .connectFailed(_, let retryIn):
+                guard ContinuousClock.now + retryIn >= deadline || isStopped() else { continue }
+                note(client.connectFailure.withLock { $0 }?.prefixed("cannot connect to \(sender.target)"))
+                client.abort()
+            case .lost(let range, _): report.lost += range.count
+            case .disconnected(let reason, let written, let confirmed):
+                if let loss = client.firstLoss.withLock({ $0 }) {
+                    note(loss)
+                } else if reason != .shutdown {
+                    sender.logger.notice("the connection ended", metadata: ["reason": "\(reason.rawValue)"])
+                }
+                // A receiver that accepts each connection, and fails at the same packet each time, does not work either.
+                let isStuck = exchange(&confirmedBefore, with: confirmed) == confirmed && confirmed < written
+                if !isStuck || !sender.acknowledged { deadline = .now + sender.drainTimeout }
+                if reason != .shutdown, isStuck, sender.acknowledged, .now >= deadline {
+                    let fault = "keeps closing the connection without acknowledging packet \(confirmed + 1)"
+                    note(TransportError(.packetsLost, "\(sender.target) \(fault)"))
+                    client.abort()
+                }
+                // Retrying is useless after a TLS error: the peer would refuse the same certificate again.
+                if reason == .tls { client.abort() }
+            case .connected, .confirmationWanted: break
+            }
+        }
+        return report
+    }
+
+    nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
+        guard sender.acknowledged, let inner = try Self.unpacked(packet) else {
+            try await client.send(packet)
+            return
+        }
+        for packet in inner { try await client.send(packet) }
+    }
+
+    /// Returns the packets in an envelope, because each gets a number of its own (AK-4); nil for any other packet.
+    private static func unpacked(_ packet: [UInt8]) throws(SendError) -> [[UInt8]]? {
+        let bytes = packet.span.bytes
+        guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3), Envelope.isEnvelope(header, bytes)
+        else { return nil }
+        var opener = EnvelopeOpener()
+        var packets: [[UInt8]] = []
+        do throws(WireError) { try opener.open(bytes, header) { bytes, _ in packets.append(bytes.array) } } catch {
+            throw .refused(error)
+        }
+        return packets
+    }
+
+    nonisolated(nonsending) func waitForDelivery() async throws(SendError) { try await client.waitForDelivery() }
+}
