@@ -126,7 +126,7 @@ public struct CapturedTopology: CollectingSink, Sendable {
         var topology = reported
         topology.idleTags = picture.idleTags
         topology.unobservedLinks = cluster.unrecordedLinks(among: reported.nodes.keys.sorted())
-            .filter { !cluster.hasDetour($0) }
+            .filter { !cluster.showsDetour($0) }
         for id in reported.nodes.keys {
             topology.nodes[id]?.releases = senders[.node(cluster: topology.cluster, node: id)]
             topology.nodes[id]?.tags.subtract(picture.idleTags)

@@ -421,11 +421,15 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
             cluster.live.missingLinks[pair] = LiveObservations.MissingLink(since: time(10), state: "Down")
             cluster.live.missingLinks[pair.reversed] = cluster.live.missingLinks[pair]
         }
-        let captured = Finding(
-            reported: "broken-link", .critical, Finding.Place(link: NodePair(1, 2)), since: nil, summary: "",
-            effect: ObservedCluster.linkEffect, evidence: [], remedy: "", commands: [])
-        let effects = RootCauses(in: cluster).reduce([captured]).map(\.effect)
-        #expect(effects == [hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect])
+        let link = NodePair(1, 2)
+        for pair in [link, link.reversed] {
+            cluster.connections[pair] = ObservedConnections()
+            cluster.connections[pair]?.unacknowledged = attempts(20, 50, 6)
+        }
+        func effects() -> [String] { cluster.findings(by: [.brokenLink]).map(\.effect) }
+        #expect(effects() == [ObservedCluster.linkEffect], "nothing shows that node 3 runs")
+        cluster.live.servers[3] = ServerReport(at: time(60))
+        #expect(effects() == [hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect])
     }
 
     /// A loopback node is a guest, and has no link while its agent is stopped.

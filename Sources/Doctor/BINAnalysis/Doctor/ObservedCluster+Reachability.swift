@@ -75,13 +75,30 @@ extension ObservedCluster {
         }
     }
 
-    /// Whether packets between two nodes go through a third one.
-    func hasDetour(_ pair: NodePair) -> Bool { [pair, pair.reversed].contains { (detours[$0] ?? nil) != nil } }
+    /// Returns whether packets between two nodes were seen on their way through a third one.
+    func showsDetour(_ pair: NodePair) -> Bool { [pair, pair.reversed].contains { (detours[$0] ?? nil) != nil } }
 
-    /// Returns a running server of a live cluster that has links to all these nodes. Guests attract no routes (GU-1).
+    /// Returns whether the packets of a broken link go through a third node. The capture of one host need not show that,
+    /// so the lists of the servers count too.
+    func hasDetour(_ pair: NodePair) -> Bool {
+        let isDisabled = live.servers[pair.from]?.links[pair.to] == ServerReport.disabled
+        let isGivenUp = isDisabled || live.missingLinks[pair] != nil
+        return showsDetour(pair) || isGivenUp && forwarder(between: [pair.from, pair.to]) != nil
+    }
+
+    /// Returns what a broken link does to phones and calls.
+    /// - Parameter withoutDetour: the effect if the packets have no other way.
+    func effect(ofBroken link: NodePair?, withoutDetour: String = linkEffect) -> String {
+        link.map(hasDetour) == true ? Self.detourEffect : withoutDetour
+    }
+
+    /// Returns a server of a live cluster that is known to run, and has links to all these nodes. Guests attract no
+    /// routes (GU-1).
     func forwarder(between ends: Set<Int32>) -> Int32? {
         servers.first { node in
-            guard !ends.contains(node), live.unreached[node] == nil else { return false }
+            let isHeard = live.heard[node].map { end.seconds(since: $0) < 60 } ?? false
+            let runs = live.unreached[node] == nil && (live.servers[node] != nil || isHeard)
+            guard !ends.contains(node), runs else { return false }
             return ends.allSatisfy {
                 live.missingLinks[NodePair($0, node)] == nil && live.missingLinks[NodePair(node, $0)] == nil
             }

@@ -7,14 +7,12 @@ package struct RootCauses: Sendable {
     let servers: Set<Int32>
     /// The servers that are known to run, because their management interface answers.
     private let running: Set<Int32>
-    /// The links that both ends have given up, and for which they use a third server.
-    private var bypassed: Set<NodePair> = []
+    /// Returns what a broken link does.
+    private var effect: @Sendable (NodePair?) -> String = { _ in ObservedCluster.linkEffect }
 
     package init(in cluster: ObservedCluster) {
         self.init(servers: Set(cluster.ids).subtracting(cluster.guests), running: Set(cluster.live.servers.keys))
-        let missing = cluster.live.missingLinks
-        bypassed = Set(
-            missing.keys.filter { missing[$0.reversed] != nil && cluster.forwarder(between: [$0.from, $0.to]) != nil })
+        effect = { cluster.effect(ofBroken: $0) }
     }
 
     init(servers: Set<Int32>, running: Set<Int32>) {
@@ -26,7 +24,7 @@ package struct RootCauses: Sendable {
     package func reduce(_ findings: [Finding]) -> [Finding] {
         let clusters = Dictionary(grouping: findings) { $0.place.cluster ?? 0 }.sorted { $0.key < $1.key }
         return clusters.flatMap {
-            joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences(joiningHangs($1)).map(notingDetour))))
+            joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences(joiningHangs($1)))))
         }
         .sorted { $0.severity > $1.severity }
     }
@@ -56,7 +54,7 @@ package struct RootCauses: Sendable {
             finding.rule = DiagnosticRule.missingLink.name
             finding.summary =
                 "Node \(node) runs, but \(witness.map { "node \($0.from) does" } ?? "its peers do") not reach it."
-            finding.effect = ObservedCluster.linkEffect
+            finding.effect = effect(witness)
             finding.remedy = "Check the firewall and the route to its BIN socket."
             finding.commands = []
             if let witness { finding.place.link = witness }
@@ -77,16 +75,6 @@ package struct RootCauses: Sendable {
         }
         // A later version of the agent may have further rules.
         return kept.map(\.finding) + known.filter { $0.knownRule == nil }
-    }
-
-    /// Corrects the effect of a failed link that has a detour. The capture of one host need not show the detour.
-    private func notingDetour(_ finding: Finding) -> Finding {
-        guard finding.effect == ObservedCluster.linkEffect, finding.place.cluster == nil,
-            finding.place.link.map(bypassed.contains) == true
-        else { return finding }
-        var finding = finding
-        finding.effect = ObservedCluster.detourEffect
-        return finding
     }
 
     /// Returns the links of a symptom, each with the lower id first.

@@ -25,7 +25,6 @@ public struct LiveClusterObserver: Sendable {
     private var successorStart: CaptureTime
     private(set) var nodes: [Int32: ObservedCluster.Node] = [:]
     private(set) var live = LiveObservations()
-    private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
     /// The links that were reported as up since the servers started.
@@ -129,7 +128,6 @@ public struct LiveClusterObserver: Sendable {
             var known = nodes[peer.node] ?? ObservedCluster.Node(id: peer.node)
             known.address = IPAddress(peer.url.host)
             known.port = UInt16(clamping: peer.url.port)
-            sites[peer.node] = peer.sipAddress
             if peer.link == .up { live.urls[peer.node] = peer.url }
             let isHearsay = peer.nextHop != nil && peer.link != .up && live.servers[peer.node] == nil
             let isUnheard = isHearsay && namedNodes.contains(peer.node) && live.heard[peer.node] == nil

@@ -37,7 +37,7 @@ extension DiagnosticRule {
                 .brokenLink, .critical, place, since: attempts.map(\.1.first).min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) is cut off from all other nodes." }
                     ?? "No packet gets through between \(cluster.names(peers)).",
-                effect: ObservedCluster.linkEffect,
+                effect: cluster.effect(ofBroken: place.link),
                 evidence: attempts.map { $1.evidence($0, "no answer") },
                 remedy:
                     "Repair the network between the nodes: TCP must reach \(peers.sorted().map(cluster.url).listed(atMost: 4)). The link can need another minute to return. Then get the missed changes:",

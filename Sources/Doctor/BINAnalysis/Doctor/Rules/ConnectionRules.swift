@@ -142,7 +142,7 @@ extension DiagnosticRule {
                     since: route.pings.first,
                     summary:
                         "\(peer.capitalizedFirst) does not answer the PINGs of \(cluster.name(route.from, at: route.source)).",
-                    effect: hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect,
+                    effect: cluster.effect(ofBroken: link),
                     evidence: [
                         route.pings.evidence(link, "PING from \(route.source) to \(route.destination) without PONG")
                     ],
@@ -187,8 +187,9 @@ extension ObservedCluster {
             Finding.Place(node: path.link == nil ? path.from ?? path.to : nil, link: path.link),
             since: failure.attempts.first,
             summary: "Connections from \(name(path.from, at: path.client)) to \(target) \(failure.phrase).",
-            effect: hasDetour
-                ? Self.detourEffect : (isNode ? "" : "None unless these hosts are nodes. ") + Self.linkEffect,
+            effect: effect(
+                ofBroken: path.link,
+                withoutDetour: (isNode ? "" : "None unless these hosts are nodes. ") + Self.linkEffect),
             evidence: [failure.evidence(path.link, to: place)],
             remedy: failure.advice(for: place)
                 + (nodes.isEmpty

@@ -70,9 +70,8 @@ extension ObservedCluster {
 
     /// Returns whether the rows of a server differ from those of another one with a common sharing tag.
     func differs(_ comparison: ListComparison, on node: Int32) -> Bool {
-        let tags = ownTags(of: node)
-        return comparison.rows.keys.contains { other in
-            !tags.isDisjoint(with: ownTags(of: other))
+        comparison.rows.keys.contains { other in
+            sites.areTogether(node, other)
                 && comparison.differences.contains { $0.values[node] != $0.values[other] }
         }
     }

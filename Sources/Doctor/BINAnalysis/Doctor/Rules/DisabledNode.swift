@@ -44,12 +44,12 @@ extension DiagnosticRule {
         _ node: Int32, on server: Int32, summary: String, evidence: Finding.Evidence, in cluster: ObservedCluster
     ) -> Finding {
         let isOwn = node == server
-        let hasDetour = !isOwn && cluster.forwarder(between: [node, server]) != nil
+        let link = isOwn ? nil : NodePair(server, node)
         return Finding(
-            .disabledNode, hasDetour ? .warning : .critical,
-            Finding.Place(node: server, link: isOwn ? nil : NodePair(server, node)),
+            .disabledNode, link.map(cluster.hasDetour) == true ? .warning : .critical,
+            Finding.Place(node: server, link: link),
             since: isOwn ? cluster.live.allLinksDown[node]?.since : nil, summary: summary,
-            effect: hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect, evidence: [evidence],
+            effect: cluster.effect(ofBroken: link), evidence: [evidence],
             remedy: "Unless this is planned, enable it on \(cluster.name(server)):",
             calls: [.setStatus(of: isOwn ? nil : node, cluster: cluster.id ?? 1, isEnabled: true)])
     }

@@ -59,10 +59,11 @@ extension DiagnosticRule {
         return Finding(
             .oneWayLink, cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(link: pair), since: since,
             summary: "Packets from \(cluster.name(pair.from)) to \(cluster.name(pair.to)) do not arrive.",
-            effect: cluster.hasDetour(pair)
-                ? ObservedCluster.detourEffect
-                : "Phones and calls of \(cluster.name(pair.from)) are missing on \(cluster.name(pair.to)), "
-                    + "and ended ones remain there.",
+            effect: cluster.effect(
+                ofBroken: pair,
+                withoutDetour:
+                    "Phones and calls of \(cluster.name(pair.from)) are missing on \(cluster.name(pair.to)), "
+                    + "and ended ones remain there."),
             evidence: evidence,
             remedy:
                 "Let TCP from \(cluster.name(pair.from)) to the BIN port of \(cluster.name(pair.to)) "

@@ -38,7 +38,7 @@ extension DiagnosticRule {
     private static func starvation(
         of pair: NodePair, _ link: ObservedLink, in number: Int32, _ cluster: ObservedCluster
     ) -> Finding.Evidence? {
-        guard link.data != nil, link.unanswered == nil, !cluster.hasDetour(pair),
+        guard link.data != nil, link.unanswered == nil, !cluster.showsDetour(pair),
             cluster.nodes[pair.to]?.lastClosure.map({ $0 < link.lastPacket }) ?? true
         else { return nil }
         let connection = cluster.connections[pair]

@@ -70,11 +70,8 @@ extension DiagnosticRule {
                 evidence(pair, missing),
                 Finding.Evidence(report.time, pair, "clusterer_list on node \(pair.from) shows \(listed)"),
             ]
-            var found = finding(
+            return finding(
                 pair, signs, to: "port \(listed.port)", but: "but it listens at port \(url.port)", in: cluster)
-            let hasDetour = cluster.forwarder(between: [pair.from, pair.to]) != nil
-            if hasDetour { (found.severity, found.effect) = (.warning, ObservedCluster.detourEffect) }
-            return found
         }
     }
 
@@ -92,9 +89,9 @@ extension DiagnosticRule {
             summary:
                 "\(cluster.name(pair.from).capitalizedFirst) looks for \(cluster.name(pair.to)) at "
                 + "\(place), \(reason).",
-            effect: cluster.hasDetour(pair)
-                ? ObservedCluster.detourEffect
-                : "The two nodes do not exchange phones and calls. Each finds only its own phones.",
+            effect: cluster.effect(
+                ofBroken: pair,
+                withoutDetour: "The two nodes do not exchange phones and calls. Each finds only its own phones."),
             evidence: evidence,
             remedy:
                 "Correct the URL of \(cluster.name(pair.to)) in the table clusterer, and reload it. Without a table, correct it "

@@ -37,7 +37,7 @@ extension ObservedCluster {
         let faults = picture.findings.filter { $0.severity > .notice }
         return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
             let missing = addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
-            let subjects = ownTags(of: id).filter { server.tags[$0] == false }.sorted() + missing
+            let subjects = sites.tags(of: id).filter { server.tags[$0] == false }.sorted() + missing
             guard !subjects.isEmpty else { return nil }
             let outlook = TakeoverOutlook(of: id, in: self, picture.verdict)
             if let fault = faults.first(where: { $0.hindersTakeover(by: id) }) {
@@ -55,18 +55,6 @@ extension ObservedCluster {
                 ?? unknown.map { "whether node \(id) has the socket \($0.name), which only its configuration can show" }
             return Takeover(
                 node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt, outlook: outlook)
-        }
-    }
-
-    /// Returns the sharing tags that a server may take. A tag that only other servers declare as backup belongs to another site.
-    func ownTags(of node: Int32) -> Set<String> {
-        let known = Set((live.servers[node]?.tags ?? [:]).keys)
-        guard let declared = configurations.first(where: { $0.node == node })?.tags, !declared.isEmpty else {
-            return known
-        }
-        return known.filter { tag in
-            declared[tag] != nil || live.servers[node]?.tags[tag] == true
-                || !configurations.contains { $0.knownTags[tag] == false }
         }
     }
 }

@@ -14,21 +14,11 @@ struct CallSocketCheck: SettingsCheck {
         let calls = SharedData.named(CapabilityName.dialogs)
         let servers = files.filter { calls.flatMap($0.cluster) != 0 && $0.shares("dialog") }.suffix(16)
         let all = servers.reversed().flatMap { sender in
-            servers.filter { $0 != sender && mayTakeOver($0, from: sender) }.compactMap {
+            servers.filter { $0 != sender && cluster.sites.areTogether($0, sender) }.compactMap {
                 finding(from: sender, to: $0)
             }
         }
         return Array(all.filter { $0.severity == all.map(\.severity).max() }.prefix(1))
-    }
-
-    /// Returns false if the servers are at different sites: they share no tag, and one of them has another backup.
-    private func mayTakeOver(_ receiver: ServerSettings, from sender: ServerSettings) -> Bool {
-        func shareTag(_ one: ServerSettings, _ other: ServerSettings) -> Bool {
-            one != other && one.knownTags.keys.contains { other.knownTags[$0] != nil }
-        }
-        let pair = [sender, receiver]
-        return pair.contains { $0.tags?.isEmpty != false } || shareTag(sender, receiver)
-            || !pair.contains { one in files.contains { shareTag(one, $0) } }
     }
 
     private func sockets(_ file: ServerSettings) -> [ServerSettings.Socket] {

@@ -59,17 +59,6 @@ struct DifferenceCheck: SettingsCheck {
         }
     }
 
-    /// Returns whether each group of servers is a site with a sharing tag of its own.
-    private static func areSites(_ sides: [(value: String, files: [ServerSettings])]) -> Bool {
-        sides.allSatisfy { tag, files in
-            let others = sides.filter { $0.value != tag }.flatMap(\.files)
-            let addresses = Set(files.flatMap(\.movableSockets).map(\.address))
-            func declares(_ file: ServerSettings) -> Bool { file.knownTags.keys.contains { $0.hasPrefix(tag + "/") } }
-            return !tag.isEmpty && addresses.isDisjoint(with: others.flatMap(\.movableSockets).map(\.address))
-                && (files.count > 1 || files.allSatisfy(declares) && !others.contains(where: declares))
-        }
-    }
-
     /// The modules that share their data on some servers, and on others not, or in another cluster.
     private func modules(in files: [ServerSettings], isAssumed: Bool) -> [Finding] {
         SharedData.all.compactMap { data in
@@ -118,7 +107,7 @@ struct DifferenceCheck: SettingsCheck {
             }
             let sides = sides(setting.values(in: sharing.map(\.1)))
             let namesTag = SharedSetting.tagKeys.contains(setting.key) || setting.key == "usrloc.ha_shtag"
-            guard sides.count > 1, !(namesTag && Self.areSites(sides)) else { return nil }
+            guard sides.count > 1, !(namesTag && cluster.sites.areSeparate(sides)) else { return nil }
             let shown = sides.enumerated().map { index, side in
                 (
                     text: setting.isSecret ? "secret \(index + 1)" : side.value.isEmpty ? "none" : side.value,

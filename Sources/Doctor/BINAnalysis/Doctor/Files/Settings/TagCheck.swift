@@ -100,13 +100,6 @@ struct TagCheck: SettingsCheck {
             || (active.map(\.key) + cluster.tags.keys).contains { $0.hasPrefix(tag + "/") }
     }
 
-    /// Returns whether the servers that declare a tag share a floating address at which a file does not listen.
-    private func isOfOtherSite(_ file: ServerSettings, than tag: String) -> Bool {
-        let site = files.filter { $0.knownTags[tag] != nil }.map { Set($0.movableSockets.map(\.address)) }
-        let shared = site.dropFirst().reduce(site.first ?? []) { $0.intersection($1) }
-        return site.count > 1 && !shared.isEmpty && shared.isDisjoint(with: file.movableSockets.map(\.address))
-    }
-
     /// Returns a finding if a server declares a tag for a cluster that it is not in, or spells one unlike the others.
     private func strayTag(in file: ServerSettings) -> Finding? {
         let own = file.knownTags.keys.sorted()
@@ -116,7 +109,9 @@ struct TagCheck: SettingsCheck {
             let near = others.contains(tag) ? nil : tag.nearest(in: others.subtracting(own).sorted())
             // Each node may declare only a tag of its own, such as host1 and host2.
             let isMisspelt =
-                near.map { $0.filter(\.isLetter) != tag.filter(\.isLetter) && !isOfOtherSite(file, than: $0) } == true
+                near.map {
+                    $0.filter(\.isLetter) != tag.filter(\.isLetter) && !cluster.sites.isOutside(file, siteOf: $0)
+                } == true
                 && file.tags?[tag] == false && !isInUse(String(tag.prefix { $0 != "/" }))
             let isForeign = clusters?.isEmpty == false && clusters?.contains(where: tag.hasSuffix) == false
             guard isMisspelt || isForeign else { continue }
