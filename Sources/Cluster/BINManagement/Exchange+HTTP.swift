@@ -12,7 +12,9 @@ extension Exchange {
         let limit = turn.isBehindList ? timeout + turn.patience : timeout
         let call = try await BlockingWork.run { (_) throws(ManagementError) in
             var call = try web.call(timeout: limit)
-            call.authorization = try web.login().map { "Basic " + Data("\($0.user):\($0.password)".utf8).base64EncodedString() }
+            call.authorization = try web.login().map {
+                "Basic " + Data("\($0.user):\($0.password)".utf8).base64EncodedString()
+            }
             return call
         }
         let status: HTTPResponseStatus

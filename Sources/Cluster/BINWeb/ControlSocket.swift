@@ -1,5 +1,6 @@
 package import BINWire
 import LibC
+import NIOHTTP1
 
 /// A Unix socket at which a service answers the same requests as at its HTTP port, without TLS.
 ///
@@ -24,6 +25,16 @@ package struct ControlSocket: Hashable, Sendable, CustomStringConvertible {
     package var isFile: Bool { !path.hasPrefix("\0") }
 
     package var description: String { isFile ? path : "@\(path.dropFirst())" }
+
+    /// Returns whether a process listens here, even one that is too busy to answer.
+    package func isInUse() async -> Bool {
+        do {
+            _ = try await HTTPCall(at: self, timeout: .seconds(1)).ask(.GET, "/")
+            return true
+        } catch {
+            return error as? HTTPCallError == .timeout
+        }
+    }
 
     /// Returns the HTTP addresses of all services that have a control socket. This blocks.
     package static func addresses() -> [HostAndPort] {

@@ -122,8 +122,7 @@ import Testing
         (#"{"notify": "a \\ud83d\\udea8"}"#, #"a \ud83d\udea8"#),
         ("notify: |-\n  curl -d '{\"text\": \"down\"}'\n", #"curl -d '{"text": "down"}'"#),
     ])
-    func `escapes count only between double quotes`(text: String, command: String) throws
-    {
+    func `escapes count only between double quotes`(text: String, command: String) throws {
         #expect(try Provisioning(yaml: Array(text.utf8)).notify?.command == command)
     }
 

@@ -36,6 +36,20 @@ import Testing
         #expect(found.map(\.record?.id) == [phone("alice").id])
     }
 
+    @Test mutating func `a copy that has refused a record is current again when that record has left`() throws {
+        pass(.current)
+        var last = phone("alice")
+        for port in 1...70_000 where follower.gap(in: [.contact]) == nil {
+            last = .contact(
+                Contact(AddressOfRecord("alice"), uri: "sip:alice@192.0.2.1:\(port)", expires: Contact.permanent))
+            pass(.added(last))
+        }
+        pass(.current, .added(phone("bob")))
+        try #require(follower.gap(in: [.contact]) != nil)
+        pass(.removed(last))
+        #expect(follower.gap(in: [.contact]) == nil)
+    }
+
     @Test mutating func `counters last until the other copy removes them`() {
         let count = ProfileRecord(profile: "calls", value: "a", total: 7, nodes: [1: 3, 2: 2], time: Self.start)
         let pipe = PipeRecord(

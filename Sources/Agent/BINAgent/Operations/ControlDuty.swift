@@ -21,7 +21,7 @@ struct ControlDuty: Sendable {
     func duty(in folder: String, _ respond: @escaping ServicePart.Site) -> Duty<HTTPListener> {
         Duty(.runtimeFolder, in: context.failing) {
             let socket = ControlSocket(in: folder)
-            guard (try? await HTTPCall(at: socket, timeout: .seconds(1)).ask(.GET, "/")) == nil else {
+            guard await !socket.isInUse() else {
                 throw ServiceFailure(description: "another agent uses the folder \(folder)")
             }
             try await BlockingWork.run { _ in

@@ -21,7 +21,8 @@ struct AgentFeed: Sendable {
         do {
             try await Cluster.changes(of: [], through: source.call) { changes in
                 for try await next in changes.detailed {
-                    if next.change == .current { await learnLayouts() }
+                    // The copy stays stale until the agent has answered.
+                    while next.change == .current, await !learnLayouts() { try await Task.wait(for: .seconds(1)) }
                     follower.act { relayed.pass(next.change, wasFound: next.wasFound, to: &$0) }
                 }
             }
@@ -38,10 +39,11 @@ struct AgentFeed: Sendable {
     }
 
     /// Takes what the tables of a store depend on: the releases of the servers, and their `hash_size` for dialogs.
-    private func learnLayouts() async {
+    /// Returns false if the agent has not answered.
+    private func learnLayouts() async -> Bool {
         guard let answer = try? await source.call.ask(.GET, ProgramRoute.cluster),
             let status = try? JSONParser.parse(answer.body)
-        else { return }
+        else { return false }
         follower.act { follower in
             for server in status["servers"]?.array ?? [] {
                 guard let id = server["id"]?.int32, let release = server["release"]?.string else { continue }
@@ -50,5 +52,6 @@ struct AgentFeed: Sendable {
             let buckets = status["dialogBuckets"]?.integer.flatMap { UInt32(exactly: $0) }
             if let buckets, buckets.nonzeroBitCount == 1 { follower.dialogBuckets = buckets }
         }
+        return true
     }
 }

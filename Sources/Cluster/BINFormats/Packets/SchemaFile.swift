@@ -11,7 +11,9 @@ package enum SchemaFile {
         guard saved.count <= SchemaLimits.megabytes << 20 else {
             throw SchemaError("a schema may have at most \(SchemaLimits.megabytes) MB", in: name)
         }
-        guard let text = String(bytes: saved, encoding: .utf8) else { throw SchemaError("a schema must be JSON in UTF-8", in: name) }
+        guard let text = String(bytes: saved, encoding: .utf8) else {
+            throw SchemaError("a schema must be JSON in UTF-8", in: name)
+        }
         let bytes = Array(text.utf8)
         func place(_ offset: Int) -> String {
             let lines = String(decoding: bytes.prefix(offset), as: UTF8.self)

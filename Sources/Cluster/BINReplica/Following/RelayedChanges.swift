@@ -5,7 +5,8 @@
 package struct RelayedChanges: Sendable {
     private var isCurrent = false
     private var missing: [ClusterRecord.ID: ClusterRecord] = [:]
-    /// Set after the follower has refused a record. The copy then stays stale.
+    /// The records whose latest change the follower has refused. The copy is stale until each has changed again or left.
+    private var refused: Set<ClusterRecord.ID> = []
     private var loss: ClusterGap?
 
     package init() {}
@@ -17,17 +18,28 @@ package struct RelayedChanges: Sendable {
             isCurrent = false
             follower.note(loss ?? gap)
         case .current:
-            guard loss == nil else { return }
             isCurrent = true
-            follower.endGap(without: Array(exchange(&missing, with: [:]).values))
+            if loss == nil { endGap(of: &follower) }
         case .removed(let record) where wasFound && !isCurrent && record.kind.subject != nil:
             missing[record.id] = record
+            noteSettled(record, in: &follower)
         case .added(let record), .updated(let record), .removed(let record), .expired(let record):
             if !missing.isEmpty { missing[record.id] = nil }
-            guard let reason = follower.receive(change) else { return }
+            guard let reason = follower.receive(change) else { return noteSettled(record, in: &follower) }
+            refused.insert(record.id)
             let gap = ClusterGap("a \(record.kind) is lost: \(reason)")
             loss = gap
             follower.note(gap)
         }
+    }
+
+    private mutating func noteSettled(_ record: ClusterRecord, in follower: inout Follower) {
+        guard loss != nil, refused.remove(record.id) != nil, refused.isEmpty else { return }
+        loss = nil
+        if isCurrent { endGap(of: &follower) }
+    }
+
+    private mutating func endGap(of follower: inout Follower) {
+        follower.endGap(without: Array(exchange(&missing, with: [:]).values))
     }
 }
