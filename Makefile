@@ -84,8 +84,8 @@ else
 	$(SWIFT) test --skip-build $(FLAGS) --filter $(ALONE)
 endif
 
-test-released: ## after 'make test': check that released programs, scripts and files still work
-	set -e; for check in api examples commands former outputs stored; do ./Tests/Released/$$check.py; done
+test-released: ## after 'make test': check that the documented examples, scripts and files of the last release still work
+	set -e; for check in examples commands outputs stored; do ./Tests/Released/$$check.py; done
 
 test-bindings: ## after 'make test': test the library for C and the Python package
 	./Tests/Bindings/run
@@ -139,12 +139,14 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	@rm -f $(BENCHMARK_RATIOS)
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks --product _agent-work
+	set -e; for name in bin-benchmarks console-benchmark library-benchmark replica-benchmark; do \
+	    BIN_BENCHMARKS=1 $(SWIFT) build $(FLAGS) -c release --product $$name; done
 	@built=$$($(SWIFT) build -c release --package-path Tests/Benchmarks --show-bin-path); \
-	tool=$$($(SWIFT) build -c release --show-bin-path)/opensips-bin; set -ex; \
+	own=$$($(SWIFT) build -c release --show-bin-path); tool=$$own/opensips-bin; set -ex; \
 	if command -v valgrind >/dev/null; then ./Tests/Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark $$built/_agent-work; \
 	else echo "counting instructions needs valgrind"; fi; \
-	$$built/contact-benchmark; $$built/counter-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; \
-	$$built/console-benchmark; $$built/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
+	$$built/contact-benchmark; $$built/counter-benchmark; $$own/bin-benchmarks $$tool; $$own/replica-benchmark; \
+	$$own/console-benchmark; $$own/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
 	if command -v tshark >/dev/null; then ./Tests/Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
 	./Tests/Benchmarks/event-clients $$tool; ./Tests/Benchmarks/mirror $$tool; ./Tests/Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \

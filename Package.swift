@@ -243,8 +243,26 @@ let testSupport = [
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation"]),
     // It needs declarations that the package in Tests/Benchmarks cannot reach.
-    executable("Tests/Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),
+    executable("Tests/Benchmarks/Internals/agent-work", as: "agent-work", ["BINHealing"]),
 ]
+
+/// The benchmarks that need hidden declarations. Only `make benchmark` and `.ci/run full` ask for them.
+func internalBenchmarks() -> [Target] {
+    guard Context.environment["BIN_BENCHMARKS"] == "1" else { return [] }
+    let programs: KeyValuePairs<String, [Target.Dependency]> = [
+        "bin-benchmarks": ["BINCluster", "BINCapture", "BINTransport"], "console-benchmark": ["BINAnalysis"],
+        "library-benchmark": ["OpenSIPSBIN", "BINNode"], "replica-benchmark": ["BINRelay"],
+    ]
+    return [
+        .target(name: "CReference", path: "Tests/Benchmarks/Sources/CReference", linkerSettings: [.linkedLibrary("z")]),
+        .target(name: "Measuring", dependencies: ["BINMessages"], path: "Tests/Benchmarks/Sources/Measuring"),
+    ]
+        + programs.map { name, modules in
+            .executableTarget(
+                name: name, dependencies: modules + ["CReference", "Measuring"],
+                path: "Tests/Benchmarks/Internals/\(name)", swiftSettings: [.enableExperimentalFeature("Lifetimes")])
+        }
+}
 
 let package = Package(
     name: "opensips-bin",
@@ -292,5 +310,6 @@ let package = Package(
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
-    targets: withIndirectDependencies(support + toolkit + cluster + doctor + agent + tools + checks + testSupport)
+    targets: withIndirectDependencies(
+        support + toolkit + cluster + doctor + agent + tools + checks + testSupport + internalBenchmarks())
 )

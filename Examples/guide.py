@@ -20,6 +20,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 PACKAGE = ROOT / ".build-guide"
 MODULES = ["Toolkit/BINWire", "Toolkit/BINMessages", "Toolkit/BINTransport"]
+CLUSTER_PRODUCT = '.product(name: "OpenSIPSBIN", package: "opensips-bin")'
 # The values that an example in a comment may use without declaring them.
 GIVEN = (
     "packet: [UInt8], packets: [[UInt8]], bytes: RawSpan, chunk: RawSpan, header: PacketHeader, contact: Contact, "
@@ -55,10 +56,13 @@ def build(options: list[str]) -> Path:
         "import BINToolkit\nimport Foundation\n"
         "struct Names: Decodable { init(from decoder: any Decoder) { _ = Pipe().fileHandleForReading } }\n"
     )
-    programs = ["stand-in"]
-    programs += [Path(path).parent.name for path in files if path.endswith("main.swift")]
+    programs = [Path(path).parent.name for path in files if path.endswith("main.swift")]
     manifest = re.sub(r"\.package\(.*?\)", '.package(name: "opensips-bin", path: "..")', manifest)
-    files["Package.swift"] = re.sub(r'\["producer".*?\]', json.dumps(programs), manifest)
+    programs.remove("member")
+    manifest = re.sub(r'\["producer".*?\]', json.dumps(programs), manifest)
+    files["Package.swift"] = manifest + "".join(
+        f'package.targets.append(.executableTarget(name: "{name}", dependencies: [{CLUSTER_PRODUCT}]))\n'
+        for name in ("member", "stand-in"))
     shutil.rmtree(PACKAGE / "Sources", ignore_errors=True)
     for path, code in files.items():
         (PACKAGE / path).parent.mkdir(parents=True, exist_ok=True)

@@ -19,8 +19,7 @@ PARSERS = {
     "framing and fields": """BINWire/PacketHeader BINWire/FieldCursor BINWire/Framing BINWire/StreamSplitter
         BINWire/Routing BINWire/Checksum""",
     "receive path and acknowledgements": """BINTransport/*/PacketReadHandler BINTransport/*/PacketIntake
-        BINTransport/*/Acknowledger BINTransport/*/ReceivedStream BINTransport/*/StreamPosition BINTransport/*/StreamOpener
-        BINWire/StreamControl""",
+        BINTransport/Acknowledgements/ BINTransport/*/SenderState BINWire/StreamControl""",
     "envelopes": "BINWire/Compression/",
     "addresses and request targets": """BINWire/BINEndpoint BINWire/HostAndPort BINWire/IPAddress BINWire/IPEndpoint
         BINFormats/RequestTarget""",

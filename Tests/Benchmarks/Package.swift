@@ -1,6 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+// These benchmarks use only public declarations. The main package builds those in Internals.
+
 /// Libraries of this repository.
 func products(_ names: String...) -> [Target.Dependency] {
     names.map { .product(name: $0, package: "opensips-bin") }
@@ -30,30 +32,8 @@ let package = Package(
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
         .executableTarget(
-            name: "bin-benchmarks",
-            dependencies: ["CReference", "Measuring"]
-                + products("BINWire", "BINMessages", "BINCluster", "BINCapture", "BINTransport"),
-            swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
-        ),
-        .executableTarget(
             name: "message-benchmark",
             dependencies: ["Measuring"] + products("BINWire", "BINMessages", "BINTransport"),
-            swiftSettings: [.swiftLanguageMode(.v6)]
-        ),
-        .executableTarget(
-            name: "replica-benchmark",
-            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages", "BINReplica", "BINRelay"),
-            swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
-        ),
-        .executableTarget(
-            name: "library-benchmark",
-            dependencies: ["Measuring"]
-                + products("OpenSIPSBIN", "BINWire", "BINMessages", "BINCluster", "BINNode", "BINTransport"),
-            swiftSettings: [.swiftLanguageMode(.v6)]
-        ),
-        .executableTarget(
-            name: "console-benchmark",
-            dependencies: products("BINWire", "BINMessages", "BINCapture", "BINAnalysis"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
         .executableTarget(

@@ -35,7 +35,8 @@ def run(folder, tmp_path):
 
 
 def test_the_library_exports_its_header_and_needs_no_swift(folder):
-    declared = set(re.findall(r"(?m)^[a-z].*?\b(osbin_\w+)\(", (ROOT / "Packaging/Bindings/opensips-bin.h").read_text()))
+    header = (ROOT / "Packaging/Bindings/opensips-bin.h").read_text()
+    declared = set(re.findall(r"(?m)^[a-z].*?\b(osbin_\w+)\(", header))
     library = f"{folder}/libopensips-bin.so"
     assert set(output("nm", "-D", "--defined-only", "--just-symbols", library).split()) == declared
     dynamic = output("readelf", "-d", library)

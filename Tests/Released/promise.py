@@ -1,4 +1,4 @@
-"""A list of things that were released. It can only grow."""
+"""A list of documented things that were released."""
 
 import sys
 from pathlib import Path

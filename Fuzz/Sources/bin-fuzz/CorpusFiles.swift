@@ -1,5 +1,5 @@
 import Foundation
-import FuzzProperties
+import ToolkitProperties
 
 /// The number of generated inputs per target, in addition to those from captures.
 private let generatedSeeds = 600

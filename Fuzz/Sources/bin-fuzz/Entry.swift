@@ -1,4 +1,4 @@
-import FuzzProperties
+import ToolkitProperties
 
 #if canImport(Glibc)
     import Glibc
@@ -15,8 +15,16 @@ import FuzzProperties
 //     bin-fuzz --export-dictionary
 //     bin-fuzz --list
 
+#if TOOLKIT_ONLY
+    private let properties: [FuzzProperty] = FuzzProperty.toolkit
+#else
+    import FuzzProperties
+
+    private let properties: [FuzzProperty] = FuzzProperty.all
+#endif
+
 /// The fuzz target of this process. Needs no lock, because it is written only once, before the first input.
-nonisolated(unsafe) private(set) var target = FuzzProperty.all[0]
+nonisolated(unsafe) private(set) var target = properties[0]
 
 @c(LLVMFuzzerInitialize)
 public func initialize(
@@ -28,7 +36,7 @@ public func initialize(
         words.first { $0.hasPrefix(option) }.map { String($0.dropFirst(option.count)) }
     }
     if words.contains("--list") {
-        for property in FuzzProperty.all { print(property.name, property.largestInput, property.corpus) }
+        for property in properties { print(property.name, property.largestInput, property.corpus) }
         exit(0)
     }
     if words.contains("--export-dictionary") {
@@ -37,8 +45,8 @@ public func initialize(
     }
     if let file = value("--pack=") { pack(words.last ?? "", into: file) }
     if let file = value("--unpack=") { unpack(file, into: words.last ?? "") }
-    guard let name = value("--target="), let property = FuzzProperty.all.first(where: { $0.name == name }) else {
-        fail("--target=NAME is needed, with one of: \(FuzzProperty.all.map(\.name).joined(separator: " "))")
+    guard let name = value("--target="), let property = properties.first(where: { $0.name == name }) else {
+        fail("--target=NAME is needed, with one of: \(properties.map(\.name).joined(separator: " "))")
     }
     target = property
     if let folder = value("--export-seeds=") {

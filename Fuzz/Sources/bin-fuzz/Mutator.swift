@@ -1,11 +1,11 @@
 import CLibFuzzer
-import FuzzProperties
+import ToolkitProperties
 
 @c(LLVMFuzzerCustomMutator)
 public func mutate(_ data: UnsafeMutablePointer<UInt8>?, _ count: Int, _ room: Int, _ seed: CUnsignedInt) -> Int {
     guard let data else { return 0 }
     let bytes = UnsafeMutableBufferPointer(start: data, count: room)
-    let changed = target.inputs.mutate(Array(bytes[..<count]), seed: UInt64(seed)) { input in plain(input, room: room) }
+    let changed = target.mutate(Array(bytes[..<count]), seed: UInt64(seed)) { input in plain(input, room: room) }
     let length = min(changed.count, room)
     _ = bytes.update(fromContentsOf: changed[..<length])
     return length

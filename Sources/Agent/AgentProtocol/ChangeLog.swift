@@ -1,6 +1,5 @@
 import BINMessages
 import BINReplica
-import BINWire
 
 /// A part of a ``ChangeLog`` (AG-17). Times are milliseconds on a clock of the log's agent that is never set.
 package struct ChangePage: Equatable, Sendable {

@@ -1,29 +1,29 @@
-public import BINMessages
+package import BINMessages
 
 /// An order of an operator, which a node announces as a key in its shared state (Spec/extensions/failover.md).
-public struct Order: Hashable, Sendable {
-    public enum Content: Hashable, Sendable {
+package struct Order: Hashable, Sendable {
+    package enum Content: Hashable, Sendable {
         /// Withdraw a server from all tags, or allow it to have tags again.
         case drain(Int32, Bool)
         case move(WireName, to: Int32)
     }
 
-    public var content: Content
+    package var content: Content
     /// When the order was given, as Unix time in milliseconds. Of two orders about the same subject, the later one counts.
-    public var time: UInt64
+    package var time: UInt64
 
     /// The end of the year 9999. An order with the greatest time could never be replaced.
     private static let latest: UInt64 = 253_402_300_800_000
     private static let drainPrefix = Array("failover/drain/".utf8)
     private static let movePrefix = Array("failover/move/".utf8)
 
-    public init(_ content: Content, at time: UInt64) {
+    package init(_ content: Content, at time: UInt64) {
         self.content = content
         self.time = time
     }
 
     /// Reads an order from a key and its value; nil if they are not an order.
-    public init?(key: [UInt8], value: [UInt8]) {
+    package init?(key: [UInt8], value: [UInt8]) {
         let words = String(decoding: value.prefix(64), as: UTF8.self).split(separator: " ")
         guard words.count == 2, let number = Int32(words[0]), let time = UInt64(words[1]), time <= Self.latest
         else { return nil }
@@ -39,14 +39,14 @@ public struct Order: Hashable, Sendable {
         }
     }
 
-    public var key: [UInt8] {
+    package var key: [UInt8] {
         switch content {
         case .drain(let node, _): Self.drainPrefix + Array("\(node)".utf8)
         case .move(let tag, _): Self.movePrefix + tag.bytes
         }
     }
 
-    public var value: [UInt8] {
+    package var value: [UInt8] {
         let number: Int32 =
             switch content {
             case .drain(_, let isDrained): isDrained ? 1 : 0

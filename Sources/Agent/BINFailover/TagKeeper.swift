@@ -1,5 +1,4 @@
 public import BINMessages
-import BINWire
 import Phrases
 
 /// Keeps the sharing tags of one OpenSIPS server in step with the leases of its node. A tag is active on the server only
@@ -12,11 +11,11 @@ public struct TagKeeper: Sendable {
     public var actions: [TagAction] = []
     public internal(set) var tags: [Tag]
     /// Whether the server can have tags now.
-    public internal(set) var readiness = Readiness.unknown
+    package internal(set) var readiness = Readiness.unknown
     /// Whether an operator has withdrawn this server, for example for maintenance.
-    public private(set) var isDrained = false
+    package private(set) var isDrained = false
     /// Whether the keeper gives up its tags for good (``stop(at:)``).
-    public private(set) var isStopping = false
+    package private(set) var isStopping = false
     /// Whether an operator has paused failover. The keeper then follows the server, and never takes a tag away (FO-15).
     package internal(set) var isPaused = false
 
@@ -28,18 +27,18 @@ public struct TagKeeper: Sendable {
 
     public struct Timing: Hashable, Sendable {
         /// How long the server may leave questions unanswered before another server gets its tags.
-        public var silence: Duration
+        package var silence: Duration
         /// How long the node waits for the server to confirm that it gave up a tag, before it gives up the lease.
         public var handover: Duration
         /// The interval between two requests to give up a tag. It rises to ten times this value.
-        public var fenceInterval = Duration.milliseconds(100)
+        package var fenceInterval = Duration.milliseconds(100)
         /// How long a server without synced data is passed over for another one. Afterwards it can have tags, because
         /// its data may never be complete.
-        public var syncPatience = Duration.seconds(30)
+        package var syncPatience = Duration.seconds(30)
         /// How long a hand-over waits for the end of the work that depends on a tag (``TagKeeper/workEnded(_:at:)``).
         public var work = Duration.zero
         /// How long the other nodes do not compete for a tag after an order to move it to a certain node.
-        public var reservation: Duration
+        package var reservation: Duration
         /// How long a server leaves a tag to the others after the work of the tag has failed on it.
         var penalty = Duration.seconds(300)
         let lease: Duration
@@ -58,7 +57,7 @@ public struct TagKeeper: Sendable {
         /// The fencing number of this node's lease on the tag; nil without a lease.
         public internal(set) var lease: UInt64?
         /// Whether the tag is active on the server; nil if this is unknown since the last change.
-        public internal(set) var isActive: Bool?
+        package internal(set) var isActive: Bool?
         /// The lease that was announced with ``TagAction/started(_:fence:)``.
         var startedLease: UInt64?
         var isActivating = false
@@ -67,7 +66,7 @@ public struct TagKeeper: Sendable {
         /// When the server was first asked to bring the tag into its present state. Earlier reports are outdated.
         var changedAt: Instant?
         /// The number of requests to give up the tag that the server has not confirmed yet; nil if none is needed.
-        public internal(set) var fences: Int?
+        package internal(set) var fences: Int?
         var fencedAt: Instant?
         var handover: Handover?
         /// Until when the tag is reserved for another node.
@@ -147,7 +146,7 @@ public struct TagKeeper: Sendable {
         /// The names of the tags of the cluster, each with whether it is active on the server.
         public var tags: [WireName: Bool]
         /// The capabilities whose data the server has not received yet.
-        public var unsynced: [String]
+        package var unsynced: [String]
 
         public init(tags: [WireName: Bool], unsynced: [String] = []) {
             self.tags = tags
@@ -284,7 +283,7 @@ public struct TagKeeper: Sendable {
     public var hasStopped: Bool { isStopping && tags.allSatisfy { $0.lease == nil } }
 
     /// Whether the server answers, but the state of a tag is unknown. The caller should then look at the server at once.
-    public var isWaiting: Bool { answers && tags.contains { $0.isActive == nil } }
+    package var isWaiting: Bool { answers && tags.contains { $0.isActive == nil } }
 
     package var answers: Bool {
         switch readiness {

@@ -1,4 +1,3 @@
-import BINMessages
 package import BINWire
 
 /// The keys `tags` and `failover` of a configuration file: the sharing tags that the agents move.

@@ -1,8 +1,4 @@
-import BINGossip
 import BINHealing
-import BINMessages
-import BINWire
-import ManagementProtocol
 
 /// One setting that an agent uses, for comparing two files and for a support report.
 package struct AgentSetting {

@@ -1,4 +1,3 @@
-import BINWire
 import FoundationEssentials
 
 /// The text of a configuration file, in which single keys can be set. All other lines and comments stay as they are.

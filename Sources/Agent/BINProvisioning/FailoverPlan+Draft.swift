@@ -1,4 +1,3 @@
-import BINMessages
 package import BINWire
 package import ManagementProtocol
 

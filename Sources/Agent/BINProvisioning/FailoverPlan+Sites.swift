@@ -1,5 +1,4 @@
 import BINGossip
-import BINMessages
 
 // The servers of a site, or behind one edge, decide about their tags without the others (FO-14).
 

@@ -1,5 +1,4 @@
 package import BINGossip
-import BINMessages
 
 /// The key `programs` of a configuration file: what an agent does for the programs that connect to it.
 package struct ProgramSettings: Hashable, Sendable {

@@ -1,5 +1,4 @@
 import BINFormats
-import BINWire
 import ManagementProtocol
 
 /// The arguments and the files of settings with which a service runs.

@@ -1,4 +1,3 @@
-import BINWire
 import CYAML
 
 /// Reads a YAML document with libyaml. The unsafe pointers of libyaml stay in this file.

@@ -1,12 +1,10 @@
 import AgentProtocol
 package import BINFormats
 import BINManagement
-import BINMember
 import BINMessages
 package import BINReplica
 package import BINSources
 package import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 import Scheduling

@@ -5,7 +5,6 @@ import BINManagement
 import BINMessages
 package import BINReplica
 package import BINSources
-import ManagementProtocol
 import Scheduling
 
 /// A contact or dialog in the answer to a question.

@@ -2,7 +2,6 @@ import BINMember
 package import BINMessages
 package import BINReplica
 package import BINSources
-import BINWire
 import ServerFacts
 
 /// The profile counters or the pipes that one node has.

@@ -1,5 +1,4 @@
 package import BINAnalysis
-import BINCapture
 package import BINQuestions
 package import BINWeb
 import Scheduling

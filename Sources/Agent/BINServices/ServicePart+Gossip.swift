@@ -1,8 +1,6 @@
-import BINFormats
 package import BINGossip
 package import BINNode
 package import BINWeb
-import BINWire
 
 extension ServicePart {
     /// Runs a gossip member, and reports its events.

@@ -1,6 +1,5 @@
 package import BINCluster
 package import BINMember
-import BINMessages
 import BINReplica
 package import BINSources
 package import BINWeb

@@ -121,7 +121,7 @@ public enum SyncFailure: String, Hashable, Sendable {
     case incomplete
     /// The donor cannot be reached, or may have restarted without data.
     case donorLost
-    /// The packets held back during the sync exceeded ``ClusterLimits/heldBytes``.
+    /// The packets held back during the sync exceeded `ClusterLimits.heldBytes`.
     case heldTooMuch
     /// The handler of the capability could not apply the data.
     case refused

@@ -1,4 +1,4 @@
-public import BINMessages
+package import BINMessages
 package import BINWire
 
 // The capabilities that nodes announce (Spec/clusterer.md, CAP_UPDATE).
@@ -185,7 +185,7 @@ extension ClusterMember {
     }
 
     /// Enables or disables a capability of this node. If disabled, its packets are neither sent nor accepted (CL-46).
-    public mutating func setCapability(_ name: WireName, isEnabled: Bool, at now: Instant) {
+    package mutating func setCapability(_ name: WireName, isEnabled: Bool, at now: Instant) {
         self.now = now
         guard let index = capabilities.firstIndex(where: { $0.name == name }),
             capabilities[index].isDisabled == isEnabled
@@ -196,7 +196,7 @@ extension ClusterMember {
     }
 
     /// Sets whether this node has all data of a capability. After a sync, this happens automatically.
-    public mutating func setSynced(_ name: WireName, _ isSynced: Bool, at now: Instant) {
+    package mutating func setSynced(_ name: WireName, _ isSynced: Bool, at now: Instant) {
         self.now = now
         guard let index = capabilities.firstIndex(where: { $0.name == name }) else { return }
         let before = capabilities[index].announcedState
@@ -207,7 +207,7 @@ extension ClusterMember {
 
     /// Returns the position of this node among the nodes that share the work of a capability (CL-48).
     /// - Returns: the position, counted from 0, and the number of these nodes, including this one.
-    public func workIndex(_ name: WireName) -> (index: Int, count: Int) {
+    package func workIndex(_ name: WireName) -> (index: Int, count: Int) {
         let others = table.nodes.filter { $0.isReachable && $0.isEnabled && $0.hasSynced(name) }
         return (others.count { $0.id < configuration.node }, others.count + 1)
     }

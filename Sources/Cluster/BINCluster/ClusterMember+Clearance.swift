@@ -1,5 +1,4 @@
 package import BINMessages
-import BINWire
 
 // How a member learns, while it is still down, which nodes share dialogs (GU-17).
 

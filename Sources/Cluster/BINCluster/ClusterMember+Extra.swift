@@ -1,4 +1,4 @@
-public import BINMessages
+package import BINMessages
 import BINWire
 
 // Cluster messages with a routing trailer, which other nodes can relay (Spec/clusterer.md, messages: extra).
@@ -84,7 +84,7 @@ extension ClusterMember {
 
     /// Asks another node to run a management command. The node sends no result (CL-15).
     /// - Parameter parameters: at most 20; before release 3.6.7 at most 15.
-    public mutating func sendCommand(_ command: WireName, parameters: [[UInt8]], to id: Int32) throws(SendFailure) {
+    package mutating func sendCommand(_ command: WireName, parameters: [[UInt8]], to id: Int32) throws(SendFailure) {
         guard let index = table.index(of: id) else { throw .unknownNode }
         let most = table[index].dialect.release >= Release(3, 6, 7) ? Int(ClustererLimits.parameters) : 15
         guard parameters.count <= most else { throw .tooLong }
@@ -96,7 +96,7 @@ extension ClusterMember {
     }
 
     /// Tells all nodes to remove `node` from the cluster (release 3.2 and later, CL-13).
-    public mutating func announceRemoval(of node: Int32, at now: Instant) throws(SendFailure) {
+    package mutating func announceRemoval(of node: Int32, at now: Instant) throws(SendFailure) {
         self.now = now
         guard dialect.layout?.isDialectC == true else { throw .notInRelease }
         guard isStarted, isEnabled else { throw .disabled }

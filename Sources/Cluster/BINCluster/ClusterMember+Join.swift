@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // How new nodes join a cluster of release 2.3 (Spec/clusterer.md, CL-11).
 

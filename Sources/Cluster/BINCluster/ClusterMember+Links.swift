@@ -1,5 +1,4 @@
 public import BINMessages
-import BINWire
 
 // The links from this node to its neighbours (Spec/clusterer.md, CL-30, CL-31).
 
@@ -220,7 +219,7 @@ extension ClusterMember {
     /// A PONG does not name its PING. After a connection broke, ``ClusterEvent/pong(_:ping:roundTrip:)`` can therefore
     /// report a PING whose PONG is still missing. This number can lag behind for two seconds. It is too high only if a
     /// PONG takes longer than that while the link is down or a connection breaks.
-    public func confirmedPing(of id: Int32) -> UInt64? { table.index(of: id).map { table[$0].link.confirmedPing } }
+    package func confirmedPing(of id: Int32) -> UInt64? { table.index(of: id).map { table[$0].link.confirmedPing } }
 
     // MARK: Messages about links
 
@@ -303,7 +302,7 @@ extension ClusterMember {
     }
 
     /// Whether the link from a node to this node is up. Only then can the node send packets of its modules.
-    public func isLinkedBack(_ id: Int32) -> Bool {
+    package func isLinkedBack(_ id: Int32) -> Bool {
         dialect.layout == nil || table.index(of: id).map { table[$0].linksBack } ?? false
     }
 

@@ -151,7 +151,7 @@ extension ClusterMember {
 
     /// Replaces the configured nodes of the cluster with `nodes`. Nodes that introduced themselves stay.
     /// - Throws: ``ConfigurationFault`` for the first invalid node. Changes to earlier nodes in the list remain.
-    public mutating func reload(_ nodes: [NodeConfiguration], at now: Instant) throws(ConfigurationFault) {
+    package mutating func reload(_ nodes: [NodeConfiguration], at now: Instant) throws(ConfigurationFault) {
         self.now = now
         let ids = Set(nodes.map(\.node))
         guard ids.count == nodes.count else {
@@ -171,7 +171,7 @@ extension ClusterMember {
     }
 
     /// Enables or disables this node. A disabled node sends no packets and ignores received ones.
-    public mutating func setEnabled(_ isEnabled: Bool, at now: Instant) {
+    package mutating func setEnabled(_ isEnabled: Bool, at now: Instant) {
         self.now = now
         guard self.isEnabled != isEnabled else { return }
         self.isEnabled = isEnabled

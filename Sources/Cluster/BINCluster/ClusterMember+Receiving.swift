@@ -89,7 +89,7 @@ extension ClusterMember {
     /// none, and are then valid for all nodes.
     /// - Parameter nodes: the nodes that the certificate names.
     /// - Returns: false if the packet must be dropped.
-    public mutating func checkCertificate(naming nodes: Set<Int32>, of source: PacketSource, at now: Instant) -> Bool {
+    package mutating func checkCertificate(naming nodes: Set<Int32>, of source: PacketSource, at now: Instant) -> Bool {
         guard !nodes.isEmpty else { return true }
         let known = table.nodes.filter { $0.addresses.contains(source.address) }.map(\.id)
         guard let first = known.first, nodes.isDisjoint(with: known) else { return true }

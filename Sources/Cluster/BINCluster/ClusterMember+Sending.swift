@@ -182,7 +182,7 @@ extension ClusterMember {
     }
 
     /// Returns the next hop to a node: the node itself if the direct link is up; nil if the node is unreachable.
-    public func nextHop(to id: Int32) -> Int32? {
+    package func nextHop(to id: Int32) -> Int32? {
         // A closure here would make the compiler copy the whole member.
         guard let index = table.index(of: id) else { return nil }
         return routes.hop(at: index)

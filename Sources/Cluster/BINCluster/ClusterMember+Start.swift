@@ -1,5 +1,4 @@
 package import BINMessages
-import BINWire
 
 // What keeps a member with a shared id out of the start and the stop of a server (GU-13, GU-15).
 

@@ -24,7 +24,7 @@ extension ClusterMember {
     ///
     /// This helps a server that can read the data of no other node. Servers accept such a sync while they are not synced.
     /// - Throws: ``SendFailure/unreachable``, or ``SendFailure/disabled`` if a sync to the node is already running.
-    public mutating func offerSync(_ name: WireName, to id: Int32, at now: Instant) throws(SendFailure) {
+    package mutating func offerSync(_ name: WireName, to id: Int32, at now: Instant) throws(SendFailure) {
         self.now = now
         guard nextHop(to: id) != nil else { throw .unreachable }
         let offer = SyncOffer(capability: name, node: id)
@@ -84,7 +84,7 @@ extension ClusterMember {
     }
 
     /// Stops a sync that another node requested. After a timeout, the other node asks another donor.
-    public mutating func abandonSync(_ offer: SyncOffer) { served.removeAll { $0.offer == offer } }
+    package mutating func abandonSync(_ offer: SyncOffer) { served.removeAll { $0.offer == offer } }
 
     private mutating func sendSync(_ service: Int, _ node: Int) throws(SendFailure) {
         var sync = SyncPacket()

@@ -1,5 +1,4 @@
 public import BINMessages
-import BINWire
 
 /// A member of an OpenSIPS cluster, as a state machine without sockets or clocks (Spec/clusterer.md).
 ///
@@ -11,7 +10,7 @@ import BINWire
 public struct ClusterMember: MemberStateMachine {
     public internal(set) var configuration: MemberConfiguration
     /// The messages and layouts of the cluster's release.
-    public let dialect: Dialect
+    package let dialect: Dialect
 
     public var actions: [ClusterAction] = []
 

@@ -1,15 +1,15 @@
 public import BINMessages
-public import BINWire
+package import BINWire
 
 /// The messages that a release uses in a cluster, and their layouts (Spec/clusterer.md, dialects).
-public struct Dialect: Hashable, Sendable {
-    public let release: Release
+package struct Dialect: Hashable, Sendable {
+    package let release: Release
     /// The layout of the messages about the cluster itself; nil in release 2.2, which sends no such messages.
     package let layout: ClustererLayout?
     let messages: ReleaseMessages
 
     /// - Throws: ``ConfigurationFault/noMembership(_:)`` for release 2.1, whose servers do not form a cluster.
-    public init(_ release: Release) throws(ConfigurationFault) {
+    package init(_ release: Release) throws(ConfigurationFault) {
         guard release >= Release(2, 2, 0) else { throw .noMembership(release) }
         self.release = release
         messages = ReleaseMessages(release)
@@ -17,15 +17,15 @@ public struct Dialect: Hashable, Sendable {
         guard layout != nil || release < Release(2, 3, 0) else { throw .noMembership(release) }
     }
 
-    public var framing: Framing { layout == nil ? .v2_2 : .v2_3 }
+    package var framing: Framing { layout == nil ? .v2_2 : .v2_3 }
 
     /// The maximum length of an accepted packet, in bytes (FR-26).
-    public var maximumLength: Int {
+    package var maximumLength: Int {
         release >= Release(4, 0, 0) ? Framing.maximumLengthSince4_0 : Framing.maximumLength
     }
 
     /// Whether the release can send packets to other clusters.
-    public var hasBridges: Bool { release >= Release(4, 0, 0) }
+    package var hasBridges: Bool { release >= Release(4, 0, 0) }
 
     /// Checks that nodes of these releases can work in one cluster. Every release must support all flooded messages,
     /// because nodes forward them unchanged. Other messages about the cluster may be unsupported, but not misread.

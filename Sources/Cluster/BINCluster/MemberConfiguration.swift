@@ -210,19 +210,19 @@ public struct ClusterLimits: Hashable, Sendable {
     /// The maximum number of sharing tags, including those of peers.
     public var tags = 128
     /// The maximum number of bytes held back during the sync of one capability.
-    public var heldBytes = 16 << 20
+    package var heldBytes = 16 << 20
     /// The maximum number of times that an identical packet is relayed within ``relayMemory``. More repetitions
     /// indicate a loop (RX-10).
-    public var identicalRelays = 3
+    package var identicalRelays = 3
     /// How long relayed packets are remembered, to detect loops.
-    public var relayMemory: Duration = .seconds(5)
+    package var relayMemory: Duration = .seconds(5)
     /// The maximum number of nodes that may sync the same capability from this node at the same time.
-    public var servedSyncs = 8
+    package var servedSyncs = 8
     /// The maximum number of refused packets per second for which this node reports an event. The counters include all
     /// refused packets.
-    public var reportedRefusals = 10
+    package var reportedRefusals = 10
     /// The length at which a sync packet is sent, in bytes. OpenSIPS calls it `sync_packet_size`.
-    public var syncPacketSize = 32768
+    package var syncPacketSize = 32768
 
     public init() {}
 }

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// A capability of this node, including the progress of its sync.
 struct OwnCapability: Sendable {

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// Limits how often an identical packet is relayed, to stop loops (RX-10). A few repetitions are normal, for example
 /// when a node reports the same value twice.

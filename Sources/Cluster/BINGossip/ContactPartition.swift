@@ -20,7 +20,7 @@ public struct ContactPartition: Hashable, Sendable {
         Int(SeededRandom.mix(FNVHash(bytes).value).multipliedFullWidth(by: UInt64(groups)).high)
     }
 
-    public func flag(ofGroup group: Int) -> WireName { WireName("\(prefix)/\(group)") }
+    package func flag(ofGroup group: Int) -> WireName { WireName("\(prefix)/\(group)") }
 
     /// Returns a flag for each group. The order of preferred nodes differs by group, so that each node owns about the
     /// same number of groups. With ``FlagConfiguration/HandBack/after(_:)``, a node gets its groups back after an

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// The voters of a flag while their list changes, as one node knows them (GS-55 to GS-59).
 ///

@@ -53,7 +53,7 @@ public struct GossipPacket: Sendable {
     public var kind: MessageKind { message.kind }
 
     /// Whether the packet requests or grants a lease. Do not send it while ``GossipAction/store(_:)`` fails.
-    public var isLease: Bool { kind == .leaseRequest || kind == .leaseAnswer }
+    package var isLease: Bool { kind == .leaseRequest || kind == .leaseAnswer }
 }
 
 /// A change among the members, or in the flags that this node owns.

@@ -15,7 +15,7 @@ public struct GossipConfiguration: Hashable, Sendable {
     public var site = ""
     /// The rack of this node; empty if unknown. Other nodes can read it, and the gossip itself does not use it.
     public var rack = ""
-    /// The replication groups that this node belongs to (``ReplicationGroups``).
+    /// The replication groups that this node belongs to (`ReplicationGroups`).
     public var groups: [String] = []
     /// The flags, each for a task that only one node may perform at a time.
     public var flags: [FlagConfiguration] = []
@@ -54,9 +54,9 @@ public enum GossipFault: Error, Hashable, Sendable, CustomStringConvertible {
 
 extension GossipConfiguration {
     /// The maximum number of flags (Spec/extensions/gossip.md, times and limits).
-    public static let mostFlags = 64
+    package static let mostFlags = 64
 
-    /// Checks that there are at most ``mostFlags`` flags, and that each has a different name.
+    /// Checks that there are at most `mostFlags` flags, and that each has a different name.
     public func check() throws(GossipFault) {
         guard flags.count <= GossipConfiguration.mostFlags else { throw .tooManyFlags(flags.count) }
         var names: Set<WireName> = []
@@ -67,34 +67,34 @@ extension GossipConfiguration {
 /// Intervals and timeouts of the gossip (Spec/extensions/gossip.md, times and limits).
 public struct GossipTiming: Hashable, Sendable {
     /// The interval between rounds. In each round, a node compares its state with another member.
-    public var interval = Duration.seconds(1)
+    package var interval = Duration.seconds(1)
     /// The suspicion level (φ) of a silent member at which this node asks others to reach it, from 1 to 18. At the
     /// default of 8, only one in a hundred million silences of a live member is that long.
-    public var phi = 8.0
+    package var phi = 8.0
     /// How long this node waits for other members that try to reach a silent one.
-    public var probeTimeout = Duration.milliseconds(800)
+    package var probeTimeout = Duration.milliseconds(800)
     /// How long a node is suspected before it is declared down.
-    public var suspicion = Duration.seconds(4)
+    package var suspicion = Duration.seconds(4)
     /// How long a node that is down stays in the table of members.
-    public var downRetention = Duration.seconds(86_400)
+    package var downRetention = Duration.seconds(86_400)
     /// How long a node that left stays in the table of members.
-    public var leftRetention = Duration.seconds(3600)
+    package var leftRetention = Duration.seconds(3600)
     /// How long a deleted key is remembered, so that all nodes learn of the deletion.
-    public var tombstoneRetention = Duration.seconds(3600)
+    package var tombstoneRetention = Duration.seconds(3600)
     /// How long a flag must be without an owner before a node takes it.
-    public var settle = Duration.seconds(3)
+    package var settle = Duration.seconds(3)
     /// How long a node tries to reach a neighbour before it takes flags on its own.
-    public var aloneAfter = Duration.seconds(10)
+    package var aloneAfter = Duration.seconds(10)
     /// The duration of the leases that voters grant.
     public var lease = Duration.seconds(10)
     /// The maximum error of a clock's speed that leases tolerate, as a fraction: 0.05 is 5 %.
-    public var clockDrift = 0.05
+    package var clockDrift = 0.05
     /// How long a node waits for further changes of its state before it pushes them to other members.
-    public var pushDelay = Duration.milliseconds(2)
+    package var pushDelay = Duration.milliseconds(2)
     /// The mean time between two pushes of one member's changes. Up to five may follow each other without a pause.
-    public var pushInterval = Duration.milliseconds(100)
+    package var pushInterval = Duration.milliseconds(100)
     /// The minimum time between two writes of the list of members to disk.
-    public var storeInterval = Duration.seconds(10)
+    package var storeInterval = Duration.seconds(10)
 
     public init() {}
 
@@ -112,35 +112,35 @@ public struct GossipTiming: Hashable, Sendable {
 /// Limits on the memory and the traffic that the gossip may use.
 public struct GossipLimits: Hashable, Sendable {
     /// The maximum length of a datagram, in bytes. Longer packets are sent over a stream.
-    public var datagramBytes = 1400
+    package var datagramBytes = 1400
     /// The maximum length of a packet on a stream, in bytes. It can be at most 65,515.
-    public var packetBytes = 60_000
+    package var packetBytes = 60_000
     /// The maximum number of members, including those that are down or have left.
     public var members = 20_000
     /// The maximum number of keys in a node's shared state, including deleted ones.
     public var keys = 128
     /// The maximum length of a key, in bytes.
-    public var keyBytes = 128
+    package var keyBytes = 128
     /// The maximum encoded length of a node's shared state, in bytes. It must fit in one packet.
-    public var stateBytes = 16_384
+    package var stateBytes = 16_384
     /// The number of members that each node watches for failures.
-    public var watches = 4
+    package var watches = 4
     /// The number of members that are asked to reach a silent one.
-    public var helpers = 3
+    package var helpers = 3
     /// The maximum number of members in a range that two nodes compare member by member. They compare larger ranges by
     /// checksums.
-    public var leaf = 32
+    package var leaf = 32
     /// How many further exchanges a member may begin per round if updates did not fit into one packet.
-    public var burst = 32
+    package var burst = 32
     /// The number of members to which this node pushes each change at once; 0 to leave all changes to the rounds.
-    public var pushReceivers = 3
+    package var pushReceivers = 3
     /// The number of bytes per second that this node may use for pushes. Further changes wait.
-    public var pushedBytes = 32_768
+    package var pushedBytes = 32_768
     /// The maximum number of members that are written to disk.
-    public var storedMembers = 256
+    package var storedMembers = 256
     /// How far a node's generation, which is its start time, may be ahead of the local clock, in seconds. The default
     /// is one year.
-    public var generationAhead: Int64 = 31_536_000
+    package var generationAhead: Int64 = 31_536_000
 
     public init() {}
 }
@@ -174,7 +174,7 @@ public struct FlagConfiguration: Hashable, Sendable {
     /// The nodes that vote with ``Policy/quorum``, the same list on every node. If empty, the ``preferred`` nodes vote.
     public var voters: [Int32] = []
     /// Whether another system, such as etcd, decides who owns the flag. Policy, hand-back and voters are then ignored,
-    /// and the caller reports the ownership with ``GossipMember/setExternal(_:fence:until:at:)``.
+    /// and the caller reports the ownership with `GossipMember.setExternal(_:fence:until:at:)`.
     public var isExternal = false
     /// Whether operators may change ``voters`` one node at a time (GS-55).
     package var followsVoters = false
@@ -190,7 +190,7 @@ public struct FlagConfiguration: Hashable, Sendable {
     }
 
     /// The nodes that vote: ``voters``, or the ``preferred`` nodes if that list is empty.
-    public var electors: [Int32] { voters.isEmpty ? preferred : voters }
+    package var electors: [Int32] { voters.isEmpty ? preferred : voters }
     /// The number of votes that a lease requires.
-    public var majority: Int { electors.count / 2 + 1 }
+    package var majority: Int { electors.count / 2 + 1 }
 }

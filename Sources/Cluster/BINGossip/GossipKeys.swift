@@ -6,7 +6,7 @@ import BINWire
 /// the old key. Finish each step on all nodes before the next one.
 public struct GossipKeys: Hashable, Sendable {
     /// The maximum number of keys.
-    public static let most = 8
+    package static let most = 8
     /// The length of a key, in bytes.
     static let keyBytes = 32
 

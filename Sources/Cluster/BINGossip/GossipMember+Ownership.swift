@@ -57,7 +57,7 @@ extension GossipMember {
     }
 
     /// Whether this node may take flags: it has joined, or got no answer for ``GossipTiming/aloneAfter``.
-    public func isReady(at now: Instant) -> Bool {
+    package func isReady(at now: Instant) -> Bool {
         hasJoined
             || now.nanoseconds.subtractingClamped(startedAt) >= configuration.timing.aloneAfter.wholeNanoseconds
     }
@@ -101,7 +101,7 @@ extension GossipMember {
     /// - Parameters:
     ///   - fence: the fencing number of the ownership; nil if this node does not own the flag.
     ///   - until: when the ownership ends, by this node's clock in nanoseconds. To extend it, call this function again.
-    public mutating func setExternal(_ flag: WireName, fence: UInt64?, until: Int64, at now: Instant) {
+    package mutating func setExternal(_ flag: WireName, fence: UInt64?, until: Int64, at now: Instant) {
         self.now = now
         guard !hasLeft, let index = flags.firstIndex(where: { $0.configuration.name == flag }),
             flags[index].configuration.isExternal
@@ -134,7 +134,7 @@ extension GossipMember {
     }
 
     /// Returns the best candidate for a flag among the nodes that are preferred to this one; nil without a candidate.
-    public func betterCandidate(for flag: WireName) -> Int32? {
+    package func betterCandidate(for flag: WireName) -> Int32? {
         index(of: flag).flatMap { betterNode(flags[$0], aliveFor: .zero) }
     }
 

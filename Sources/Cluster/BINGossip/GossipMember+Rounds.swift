@@ -1,5 +1,5 @@
 public import BINMessages
-public import BINWire
+package import BINWire
 
 extension GossipMember {
     mutating func round() {
@@ -83,7 +83,7 @@ extension GossipMember {
     }
 
     /// Contacts a node repeatedly until it is a member. Use this for nodes that were not discovered by gossip.
-    public mutating func suggest(_ node: Int32, at url: BINEndpoint) {
+    package mutating func suggest(_ node: Int32, at url: BINEndpoint) {
         guard node > 0, node != configuration.node, table.slot(of: node) == nil,
             !rememberedPlaces.contains(where: { $0.node == node }),
             rememberedPlaces.count < configuration.limits.storedMembers

@@ -91,15 +91,15 @@ extension GossipMember {
         public var node: Int32
         public var status: MemberStatus
         /// A number that rises with each restart of the member.
-        public var generation: Int32
+        package var generation: Int32
         /// The incarnation of the member. It rises when the member contradicts a suspicion.
-        public var incarnation: Int32
+        package var incarnation: Int32
         /// The last known version of the member's shared state.
         public var version: Int32
         /// The URL of the member; nil if it is unknown or invalid.
         public var url: BINEndpoint?
         /// The suspicion level (φ) after the member's current silence; nil if this node does not watch the member.
-        public var phi: Double?
+        package var phi: Double?
         public var state: [(key: [UInt8], value: [UInt8])] {
             entries.compactMap { entry in entry.value.map { (entry.key, $0) } }
         }
@@ -107,7 +107,7 @@ extension GossipMember {
     }
 
     /// Returns what this node knows about a member; nil if the member is unknown.
-    public func info(of node: Int32, at now: Instant) -> Info? {
+    package func info(of node: Int32, at now: Instant) -> Info? {
         table.slot(of: node).map { info(table.records[$0], now) }
     }
 
@@ -123,8 +123,8 @@ extension GossipMember {
     }
 
     /// The numbers of members that are alive, suspected, down and left, in this order.
-    public var countByStatus: [Int] { table.statusCounts }
+    package var countByStatus: [Int] { table.statusCounts }
 
     /// The number of flags that this node owns.
-    public var ownedCount: Int { flags.count { $0.heldFence != nil } }
+    package var ownedCount: Int { flags.count { $0.heldFence != nil } }
 }

@@ -1,5 +1,4 @@
 package import BINMessages
-import BINWire
 
 // Each node reads the table of another one directly from it, and is then sent each change (GS-61 to GS-64).
 

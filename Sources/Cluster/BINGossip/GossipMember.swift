@@ -6,10 +6,10 @@ import BINWire
 public struct GossipMember: MemberStateMachine {
     public let configuration: GossipConfiguration
     /// The generation of this node: a number that rises with each restart.
-    public private(set) var generation: Int32
+    package private(set) var generation: Int32
     /// Whether this node has received the shared state of the cluster since it started.
     public internal(set) var hasJoined = false
-    public internal(set) var hasLeft = false
+    package internal(set) var hasLeft = false
 
     public var actions: [GossipAction] = []
 
@@ -72,7 +72,7 @@ public struct GossipMember: MemberStateMachine {
     }
 
     /// Creates a member, which does nothing until ``start(at:)`` is called. Ignores flags beyond the first
-    /// ``GossipConfiguration/mostFlags``.
+    /// `GossipConfiguration.mostFlags`.
     /// - Parameters:
     ///   - memory: the bytes of the last ``GossipAction/store(_:)`` action before the restart; nil for none.
     ///   - seed: the seed of the random numbers. Use a different one for each start.

@@ -1,5 +1,4 @@
 package import BINMessages
-import BINWire
 
 /// A decoded gossip message.
 package enum GossipMessage: Sendable {

@@ -1,28 +1,28 @@
 #if Sodium
-    public import BINMessages
-    public import BINWire
+    package import BINMessages
+    package import BINWire
     import CSodium
 
     /// Encrypts the packets of this node, and decrypts those of other nodes (GS-43, GS-44).
-    public struct GossipSeal: Sendable {
+    package struct GossipSeal: Sendable {
         /// The number of bytes that encryption adds to a packet.
-        public static let overhead = GossipMessage.frame + 2 + PacketNonce.size + tagBytes
+        package static let overhead = GossipMessage.frame + 2 + PacketNonce.size + tagBytes
         private static let tagBytes = 16
 
-        public var keys: GossipKeys
+        package var keys: GossipKeys
         private let run: UInt64
         private var number: UInt64 = 0
         private var replays = ReplayGuard()
 
         /// - Parameter run: a random number. Use a new one for each process run.
-        public init(_ keys: GossipKeys, run: UInt64) {
+        package init(_ keys: GossipKeys, run: UInt64) {
             self.keys = keys
             self.run = run
         }
 
         /// Encodes and encrypts a packet.
         /// - Throws: ``BINWire/WireError`` if the packet is too long.
-        public mutating func seal(_ packet: GossipPacket, at now: Instant) throws(WireError) -> [UInt8] {
+        package mutating func seal(_ packet: GossipPacket, at now: Instant) throws(WireError) -> [UInt8] {
             var writer = PacketWriter()
             try packet.encode(into: &writer)
             return try seal(writer.copyBytes(), packet.routing, at: now)
@@ -42,7 +42,7 @@
 
         /// Decrypts a packet. Refuses packets that were received before or are too old (GS-44).
         /// Ignores the unencrypted routing trailer, because anyone can change it.
-        public mutating func open(
+        package mutating func open(
             _ bytes: RawSpan, _ header: PacketHeader, at now: Instant
         ) throws(GossipRefusal) -> [UInt8] {
             guard let packet = try? OpenedPacket(bytes, header), packet.gossipKind == .gossipSealed,

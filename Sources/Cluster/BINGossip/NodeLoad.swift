@@ -1,4 +1,4 @@
-/// The load of a node, which the node shares under the key ``GossipKey/load``.
+/// The load of a node, which the node shares under the key `GossipKey.load`.
 public struct NodeLoad: Hashable, Sendable {
     public var dialogs: UInt32
     public var transactions: UInt32
@@ -8,7 +8,7 @@ public struct NodeLoad: Hashable, Sendable {
         self.transactions = transactions
     }
 
-    /// Decodes the value of ``GossipKey/load``: two decimal numbers separated by a space.
+    /// Decodes the value of `GossipKey.load`: two decimal numbers separated by a space.
     public init?(_ bytes: [UInt8]) {
         let parts = String(decoding: bytes.prefix(32), as: UTF8.self).split(
             separator: " ", omittingEmptySubsequences: false)
@@ -24,7 +24,7 @@ public struct NodeLoad: Hashable, Sendable {
 
 extension GossipMember {
     /// Returns the last known load of a member, or nil.
-    public func load(of node: Int32) -> NodeLoad? { value(GossipKey.load, of: node).flatMap { NodeLoad($0) } }
+    package func load(of node: Int32) -> NodeLoad? { value(GossipKey.load, of: node).flatMap { NodeLoad($0) } }
 
     /// Returns the less loaded of two random nodes among `nodes`; nil if none is present with a known load.
     ///

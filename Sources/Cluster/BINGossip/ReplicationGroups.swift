@@ -1,11 +1,11 @@
-public import BINMessages
+package import BINMessages
 
 /// The groups of nodes to which each capability is replicated. Nodes announce their groups under ``GossipKey/groups``.
-public struct ReplicationGroups: Hashable, Sendable {
+package struct ReplicationGroups: Hashable, Sendable {
     /// The groups for each capability. Capabilities that are not listed are replicated to every node.
-    public var groups: [WireName: Set<String>]
+    package var groups: [WireName: Set<String>]
 
-    public init(_ groups: [WireName: Set<String>] = [:]) {
+    package init(_ groups: [WireName: Set<String>] = [:]) {
         self.groups = groups
     }
 }
@@ -18,7 +18,7 @@ extension GossipMember {
     }
 
     /// Returns the present members to which packets of a capability are sent, sorted by ID.
-    public func recipients(of capability: WireName, _ replication: ReplicationGroups) -> [Int32] {
+    package func recipients(of capability: WireName, _ replication: ReplicationGroups) -> [Int32] {
         let others = table.records.filter { $0.isPresent && $0.node != configuration.node }.map(\.node).sorted()
         guard let wanted = replication.groups[capability] else { return others }
         return others.filter { !groups(of: $0).isDisjoint(with: wanted) }

@@ -14,11 +14,11 @@ package struct StateEntry: Hashable, Sendable {
 public enum GossipKey {
     public static let url = Array("url".utf8)
     public static let site = Array("site".utf8)
-    public static let rack = Array("rack".utf8)
+    package static let rack = Array("rack".utf8)
     /// The names of the node's groups, separated by single spaces.
     public static let groups = Array("groups".utf8)
     /// The load of the node, as a ``NodeLoad``.
-    public static let load = Array("load".utf8)
+    package static let load = Array("load".utf8)
     /// The prefix of keys such as `own/FLAG`, which announce an owned flag. The value is the fencing number.
     static let ownPrefix = Array("own/".utf8)
 

@@ -1,4 +1,3 @@
-import BINMessages
 import LibC
 import Scheduling
 

@@ -13,12 +13,6 @@ extension ManagementClient {
 
     // MARK: Contacts
 
-    /// Returns the number of contacts; nil without the module `usrloc`.
-    package func contactCount(within timeout: Duration) async throws(ManagementError) -> Int? {
-        let statistics = try await statistics(within: timeout)
-        return statistics.tables.isEmpty ? nil : statistics.contacts
-    }
-
     /// Calls `body` with each contact of the server, including expired ones, until `body` returns false.
     ///
     /// `lastModified` is 0, and `expires` can be a second early. `keyValues` is empty unless the server has the parameter

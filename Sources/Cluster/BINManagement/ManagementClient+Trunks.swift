@@ -1,4 +1,3 @@
-import BINFormats
 package import ManagementProtocol
 import ServerFacts
 

@@ -1,4 +1,4 @@
-public import BINCluster
+package import BINCluster
 public import BINMessages
 package import BINWire
 import Logging
@@ -69,20 +69,9 @@ extension ClusterNode {
         act { member, now in member.requestSync(capability, from: donor, at: now) }
     }
 
-    /// Sends all data of a capability to a node that did not request them from this node.
-    /// - Throws: ``NodeError/notSent(_:)`` if the node is not reachable, or if such a sync is already running.
-    public func offerSync(_ capability: WireName, to node: Int32) throws(NodeError) {
-        try attempt { member, now throws(SendFailure) in try member.offerSync(capability, to: node, at: now) }
-    }
-
     /// Sets whether this node has all data of the capability. If so, other nodes may request a sync from it.
-    public func setSynced(_ capability: WireName, _ isSynced: Bool) {
+    package func setSynced(_ capability: WireName, _ isSynced: Bool) {
         act { member, now in member.setSynced(capability, isSynced, at: now) }
-    }
-
-    /// Enables or disables a capability. If disabled, its packets are neither sent nor accepted.
-    public func setCapability(_ capability: WireName, isEnabled: Bool) {
-        act { member, now in member.setCapability(capability, isEnabled: isEnabled, at: now) }
     }
 
     package func requestSync(_ capability: WireName, from donor: Int32?, isInsistent: Bool) -> Bool {
@@ -175,17 +164,13 @@ extension ClusterNode {
 
     /// Adds a node to the cluster, or changes its configuration.
     /// - Throws: ``BINCluster/ConfigurationFault`` if the configuration is invalid. The node then stays as it was.
-    public func setNode(_ node: NodeConfiguration) throws(ConfigurationFault) {
+    package func setNode(_ node: NodeConfiguration) throws(ConfigurationFault) {
         try act { member, now throws(ConfigurationFault) in try member.setNode(node, at: now) }
-    }
-
-    public func removeNode(_ node: Int32) {
-        act { member, now in member.removeNode(node, at: now) }
     }
 
     /// Replaces the configured nodes of the cluster with `nodes`.
     /// - Throws: ``BINCluster/ConfigurationFault`` for the first invalid node.
-    public func reload(_ nodes: [NodeConfiguration]) throws(ConfigurationFault) {
+    package func reload(_ nodes: [NodeConfiguration]) throws(ConfigurationFault) {
         try act { member, now throws(ConfigurationFault) in try member.reload(nodes, at: now) }
     }
 
@@ -218,7 +203,7 @@ extension ClusterNode {
     package func pass(_ packet: [UInt8], to node: Int32) { act { member, _ in member.pass(packet, to: node) } }
 
     /// Enables or disables this node. A disabled node sends no packets and ignores received ones.
-    public func setEnabled(_ isEnabled: Bool) {
+    package func setEnabled(_ isEnabled: Bool) {
         act { member, now in member.setEnabled(isEnabled, at: now) }
     }
 }

@@ -1,7 +1,6 @@
 public import BINCluster
 public import BINMessages
 import BINTransport
-import BINWire
 import Scheduling
 
 extension ClusterNode {
@@ -70,7 +69,7 @@ extension ClusterNode {
 
     /// Waits until a node has confirmed all packets that ``sendPaced(_:to:)`` sent.
     /// - Throws: ``NodeError/notConfirmed(_:)`` after ``Configuration/confirmationTimeout`` without a confirmation.
-    public func confirmAll(of node: Int32) async throws(NodeError) {
+    package func confirmAll(of node: Int32) async throws(NodeError) {
         while pacing[node]?.isConfirmed == false {
             sendAgain(to: node)
             askForConfirmation(of: node)
@@ -187,14 +186,14 @@ extension ClusterNode {
 
     /// Waits until the direct link to a node is up. ``ping(_:within:)`` needs that link.
     /// - Throws: ``NodeError/notLinked(_:)`` after `timeout`.
-    public func waitUntilLinked(_ node: Int32, _ timeout: Duration) async throws(NodeError) {
+    package func waitUntilLinked(_ node: Int32, _ timeout: Duration) async throws(NodeError) {
         guard member.nextHop(to: node) != node else { return }
         _ = try await wait(for: .linkUp(node), within: timeout, else: .notLinked(node))
     }
 
     /// Waits until the link from another node to this one is up. Only then can that node send data, such as contacts.
     /// - Throws: ``NodeError/notLinkedBack(_:)`` after `timeout`.
-    public func waitUntilLinkedBack(_ node: Int32, _ timeout: Duration) async throws(NodeError) {
+    package func waitUntilLinkedBack(_ node: Int32, _ timeout: Duration) async throws(NodeError) {
         guard !member.isLinkedBack(node) else { return }
         _ = try await wait(for: .linkedBack(node), within: timeout, else: .notLinkedBack(node))
     }
@@ -203,7 +202,7 @@ extension ClusterNode {
     /// - Returns: the next hop, which is the node itself if the direct link is up.
     /// - Throws: ``NodeError`` if the node is not reachable or does not answer within `timeout`.
     @discardableResult
-    public func settle(_ node: Int32, within timeout: Duration = .seconds(2)) async throws(NodeError) -> Int32 {
+    package func settle(_ node: Int32, within timeout: Duration = .seconds(2)) async throws(NodeError) -> Int32 {
         guard let hop = member.nextHop(to: node) else { throw .notSent(.unreachable) }
         _ = try await ping(hop, within: timeout)
         return hop

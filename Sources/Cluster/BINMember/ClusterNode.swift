@@ -39,7 +39,7 @@ public actor ClusterNode: Service, MemberNode {
         public var confirmationTimeout: Duration = .seconds(15)
         /// Called when a peer requests a management command that ``BINCluster/Permissions/commands`` allows.
         public var runCommand: (@Sendable (_ command: String, _ parameters: [[UInt8]], _ from: Int32) -> Void)?
-        /// Whether ``ClusterNode/reach(_:directly:within:)`` waits for a node that accepts connections but does not answer.
+        /// Whether `ClusterNode.reach(_:directly:within:)` waits for a node that accepts connections but does not answer.
         /// A server that is starting can be silent for some seconds.
         public var waitsForSilentNodes = true
         /// Called once for each configured node that still has no link to this one shortly after the start.
@@ -246,7 +246,7 @@ public enum NodeError: Error, Hashable, Sendable, CustomStringConvertible {
 
 extension SendFailure {
     /// The reason as a phrase for error messages.
-    public var sentence: String {
+    package var sentence: String {
         switch self {
         case .unknownNode: "the node is unknown"
         case .disabled: "the receiver, this node or the capability is disabled"

@@ -1,21 +1,21 @@
 import BINCluster
-public import BINTransport
-public import BINWire
+package import BINTransport
+package import BINWire
 
 /// A short membership in a cluster: joins, performs one task, and leaves.
 ///
 /// The protocol has no message for leaving, so the other nodes report this node as down afterwards.
-public struct ClusterSession: Sendable {
-    public let node: ClusterNode
+package struct ClusterSession: Sendable {
+    package let node: ClusterNode
 
     /// Creates a session. For handlers and errors, see ``ClusterNode/init(_:handlers:others:)``.
-    public init(_ configuration: ClusterNode.Configuration, handlers: [any CapabilityHandler] = []) throws {
+    package init(_ configuration: ClusterNode.Configuration, handlers: [any CapabilityHandler] = []) throws {
         node = try ClusterNode(configuration, handlers: handlers)
     }
 
     /// Runs the node, calls `task`, and stops the node when `task` returns.
     /// - Throws: ``SessionError``, or the error of `task`.
-    public func run<Result: Sendable>(
+    package func run<Result: Sendable>(
         _ task: @escaping @Sendable (ClusterNode) async throws -> Result
     ) async throws -> Result {
         try await running(node.join) { try await task(node) }
@@ -47,7 +47,7 @@ package func running<Result: Sendable>(
 }
 
 /// The reason why a ``ClusterSession`` failed.
-public enum SessionError: Error, Hashable, Sendable, CustomStringConvertible {
+package enum SessionError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The node cannot listen on its address.
     case cannotJoin(BINEndpoint, SocketFailure)
     /// A node did not become reachable in time.
@@ -68,7 +68,7 @@ public enum SessionError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .cannotJoin(let url, let failure): "cannot join from \(url): \(failure)"
         case .notReached(.notLinkedBack(let node)):
@@ -94,7 +94,7 @@ extension ClusterNode {
     ///   - timeout: the time limit for the answers of the node.
     /// - Throws: ``SessionError/blocked(_:)`` within three seconds if there is an obstacle, unless
     ///   ``Configuration/waitsForSilentNodes`` applies. ``SessionError/notReached(_:)`` after `timeout`.
-    public func reach(_ node: Int32, directly: Bool = false, within timeout: Duration) async throws(SessionError) {
+    package func reach(_ node: Int32, directly: Bool = false, within timeout: Duration) async throws(SessionError) {
         reportedObstacles.insert(node)
         let isReached = (try? await connect(to: node, directly, min(timeout, Self.patience))) != nil
         var unreported = await obstacle(to: node)

@@ -41,7 +41,7 @@ extension ClusterNode {
 
     /// Finds out why a node has no direct link to this one. This takes up to 1.5 seconds. The caller must report the result.
     /// - Returns: nil if there is a link, or if the reason is unknown.
-    public func obstacle(to node: Int32) async -> NodeObstacle? {
+    package func obstacle(to node: Int32) async -> NodeObstacle? {
         guard member.nextHop(to: node) != node, let url = member.url(of: node) else { return nil }
         reportedObstacles.insert(node)
         let own = configuration.member

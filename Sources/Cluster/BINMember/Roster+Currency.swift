@@ -1,5 +1,4 @@
 package import BINCluster
-import BINMessages
 package import BINReplica
 import BINWire
 

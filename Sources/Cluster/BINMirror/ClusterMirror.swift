@@ -1,6 +1,5 @@
 import BINCapture
 import BINMember
-import BINMessages
 package import BINReplica
 package import BINSources
 public import BINStore

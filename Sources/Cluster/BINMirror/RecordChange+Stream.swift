@@ -1,4 +1,3 @@
-import BINMessages
 package import BINReplica
 import BINStore
 

@@ -4,7 +4,6 @@ import BINMessages
 import BINReplica
 package import BINSources
 package import BINStore
-import BINWire
 import Phrases
 
 /// Gives a cluster the stored contacts and calls that it lacks, once.

@@ -1,4 +1,4 @@
-public import BINMessages
+package import BINMessages
 
 /// The bit of each branch flag, by its name.
 ///
@@ -26,7 +26,7 @@ public struct BranchFlagOrder: Hashable, Sendable {
 
     /// Adds the missing form to `flags`: names for bits, or bits for names.
     /// - Returns: false if a flag has no known name or bit. Then `flags` stays unchanged.
-    public func complete(_ flags: inout BranchFlags) -> Bool {
+    package func complete(_ flags: inout BranchFlags) -> Bool {
         guard !isContradicted else { return flags.bits == 0 && flags.names.isEmpty }
         if flags.names.isEmpty {
             let known = bits.filter { flags.bits & $0.value != 0 }
@@ -53,7 +53,7 @@ public struct BranchFlagOrder: Hashable, Sendable {
 
     /// Processes the flags of one contact that a node sent as bits and another node sent as names.
     /// - Returns: false if they contradict the known order.
-    public mutating func learn(bits: Int32, names: [String]) -> Bool {
+    package mutating func learn(bits: Int32, names: [String]) -> Bool {
         guard !isGiven else {
             var flags = BranchFlags(names: names)
             isContradicted = isContradicted || complete(&flags) && flags.bits != bits

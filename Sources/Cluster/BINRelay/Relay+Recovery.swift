@@ -19,7 +19,7 @@ struct RelayDoubts: Sendable {
 
 extension Relay {
     /// Why the contacts or dialogs of the relay may be stale. It sends none of them to a server meanwhile.
-    public var gap: ClusterGap? { follower.gap(in: [.contact, .dialog]) }
+    package var gap: ClusterGap? { follower.gap(in: [.contact, .dialog]) }
 
     /// Call this when packets of a server may be lost, and before each tick while the cause lasts.
     /// - Parameter id: the server; nil for all.

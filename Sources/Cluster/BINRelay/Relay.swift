@@ -20,14 +20,14 @@ public struct Relay: Sendable {
         /// The servers, each with its release.
         public var nodes: [Int32: Release] = [:]
         /// Whether to derive the releases of the servers from their packets. ``nodes`` then has only first guesses.
-        public var detectsReleases = false
+        package var detectsReleases = false
         /// The branch flags in the order of their bits; nil to learn the order from the contacts.
         public var flags: [String]?
         /// A random number for the hash tables of the replica. Peers must not know it.
         public var seed: UInt64
         /// The maximum number of packets that wait for one node. If there are more, they are dropped, and the contacts
         /// of the node are compared later.
-        public var queueLimit = 50_000
+        package var queueLimit = 50_000
 
         public init(cluster: Int32, node: Int32, seed: UInt64) {
             self.cluster = cluster
@@ -44,7 +44,7 @@ public struct Relay: Sendable {
     /// Whether the relay has read the records of all servers that have them.
     public internal(set) var isComplete = false
     /// Whether this relay translates. Of several complete relays, the one with the lowest ID does.
-    public private(set) var isActive = true
+    package private(set) var isActive = true
     public internal(set) var flags: BranchFlagOrder
 
     let configuration: Configuration
@@ -176,7 +176,7 @@ public struct Relay: Sendable {
     }
 
     /// Call this when a packet was refused because its node is unknown.
-    public mutating func strangerHeard(_ id: Int32, at now: Instant) {
+    package mutating func strangerHeard(_ id: Int32, at now: Instant) {
         strangers = strangers.filter { now.nanoseconds - $0.value < Relay.strangerMemory }
         if strangers.count < 16 || strangers[id] != nil { strangers[id] = now.nanoseconds }
     }

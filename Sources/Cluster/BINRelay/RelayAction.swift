@@ -42,12 +42,12 @@ public struct RelayCheck: Hashable, Sendable {
     /// The number of deleted contacts that the node still had.
     public var surplus = 0
 
-    public init(contacts: Int = 0, missing: Int = 0, outdated: Int = 0, surplus: Int = 0) {
+    package init(contacts: Int = 0, missing: Int = 0, outdated: Int = 0, surplus: Int = 0) {
         self.contacts = contacts
         self.missing = missing
         self.outdated = outdated
         self.surplus = surplus
     }
 
-    public var hasDifferences: Bool { missing + outdated + surplus > 0 }
+    package var hasDifferences: Bool { missing + outdated + surplus > 0 }
 }

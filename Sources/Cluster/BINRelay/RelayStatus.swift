@@ -1,18 +1,18 @@
 public import BINMessages
-public import BINReplica
+package import BINReplica
 
 /// The state of a ``Relay``, and whether the next node can be replaced.
 public struct RelayStatus: Hashable, Sendable {
     public struct Node: Hashable, Sendable {
         public var id: Int32
         public var release: Release
-        public var isReachable: Bool
+        package var isReachable: Bool
         /// Whether the node has all contacts and dialogs, as far as it knows.
-        public var isSynced: Bool
+        package var isSynced: Bool
         /// The result of the last comparison; nil if the node was not compared since it became reachable.
         public var check: RelayCheck?
         /// The number of packets and contacts that wait to be sent to the node.
-        public var waiting: Int
+        package var waiting: Int
         /// The number of records that the release of the node cannot represent.
         public var refused: Int
     }
@@ -21,15 +21,15 @@ public struct RelayStatus: Hashable, Sendable {
     public var contacts: Int
     public var dialogs: Int
     /// Whether this relay translates. Of several relays, only one does.
-    public var isActive: Bool
+    package var isActive: Bool
     public var nodes: [Node]
     /// The reasons to wait before the next node is replaced; empty if it can be replaced now.
-    public var obstacles: [Obstacle]
+    package var obstacles: [Obstacle]
     /// Why the records of the relay may be stale; nil if it has heard everything since it read them.
-    public var gap: ClusterGap?
+    package var gap: ClusterGap?
 
     /// A reason to wait before the next node is replaced.
-    public enum Obstacle: Hashable, Sendable {
+    package enum Obstacle: Hashable, Sendable {
         /// The relay has not read the contacts of all nodes yet.
         case incomplete
         /// Another relay translates. Only that one compares servers that return.
@@ -56,7 +56,7 @@ public struct RelayStatus: Hashable, Sendable {
 }
 
 extension RelayStatus.Obstacle: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .incomplete: "the relay has not read the present contacts and dialogs of the nodes yet"
         case .passive: "another relay translates: ask that one"

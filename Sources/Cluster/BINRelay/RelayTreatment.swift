@@ -1,4 +1,4 @@
-public import BINMessages
+package import BINMessages
 
 /// What a relay does about a message that a receiver does not read, or misreads.
 public enum RelayTreatment: String, Hashable, Sendable {
@@ -9,7 +9,7 @@ public enum RelayTreatment: String, Hashable, Sendable {
     /// The relay does nothing about the message.
     case none
 
-    public init(of entry: Compatibility.Entry) {
+    package init(of entry: Compatibility.Entry) {
         guard entry.verdict != .works, !entry.isNegligible else {
             self = .none
             return

@@ -1,6 +1,4 @@
 import BINMember
-import BINMessages
-import BINWire
 import Phrases
 import Scheduling
 

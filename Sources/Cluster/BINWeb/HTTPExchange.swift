@@ -1,5 +1,4 @@
 package import BINFormats
-import BINWire
 public import NIOCore
 public import NIOHTTP1
 

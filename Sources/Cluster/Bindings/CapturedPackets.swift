@@ -1,8 +1,6 @@
 import BINCapture
 import BINFormats
-import BINManagement
 import BINMessages
-import BINWire
 import OpenSIPSBIN
 import Scheduling
 import Synchronization

@@ -1,5 +1,4 @@
 import BINFormats
-import BINMessages
 import OpenSIPSBIN
 
 // The functions of opensips-bin.h for agents, and for what a cluster tells besides its records.

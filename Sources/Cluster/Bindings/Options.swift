@@ -1,5 +1,4 @@
 import BINFormats
-import BINMessages
 import BINTransport
 import OpenSIPSBIN
 

@@ -1,4 +1,3 @@
-import BINFormats
 import LibC
 import OpenSIPSBIN
 

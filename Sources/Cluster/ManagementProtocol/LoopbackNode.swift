@@ -1,4 +1,3 @@
-import BINMessages
 package import BINWire
 
 /// The node that all servers of a cluster list at a loopback address. On each machine, it is the agent (GU-8).

@@ -3,9 +3,7 @@ import BINFormats
 import BINManagement
 import BINMember
 import BINMessages
-import BINReplica
 import BINSources
-import BINTransport
 import BINWire
 import Logging
 import NIOHTTP1

@@ -1,5 +1,4 @@
 package import BINCapture
-import BINMember
 public import BINMessages
 public import BINReplica
 package import BINSources

@@ -1,7 +1,5 @@
-import BINMember
 import BINMessages
 public import BINReplica
-import BINSources
 import BINWire
 
 /// The changes of a ``Cluster``. It ends when the task is cancelled or the cluster is left.

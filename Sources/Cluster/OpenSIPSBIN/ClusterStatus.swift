@@ -4,7 +4,6 @@ import BINMember
 public import BINMessages
 public import BINReplica
 import BINSources
-import BINWire
 package import ManagementProtocol
 
 /// The servers of a cluster, and whether the copy of their records is current.

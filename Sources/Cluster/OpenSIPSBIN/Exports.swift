@@ -1,9 +1,10 @@
-// Whole modules would bring names such as `Decoder` and `Pipe`, which hide those of Swift and Foundation.
+// The values in the signatures of `Cluster`.
 @_exported public import struct BINMessages.AddressOfRecord
 @_exported public import struct BINMessages.BranchFlags
 @_exported public import struct BINMessages.Contact
 @_exported public import struct BINMessages.ContactFlags
 @_exported public import struct BINMessages.ContactID
+@_exported public import struct BINMessages.ContactKey
 @_exported public import enum BINMessages.ContactMatching
 @_exported public import struct BINMessages.KeyValues
 @_exported public import enum BINMessages.PipeAlgorithm
@@ -21,5 +22,6 @@
 @_exported public import struct BINReplica.ReplicaTime
 
 #if TLS
+    @_exported public import struct BINTransport.CertificateFingerprint
     @_exported public import struct BINTransport.TLSOptions
 #endif

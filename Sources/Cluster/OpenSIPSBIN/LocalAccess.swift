@@ -1,5 +1,3 @@
-import BINCluster
-import BINMember
 import BINMessages
 import BINReplica
 package import BINSources

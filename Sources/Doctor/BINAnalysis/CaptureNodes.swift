@@ -1,7 +1,7 @@
-public import BINCapture
-public import BINMessages
+package import BINCapture
+package import BINMessages
 import BINReplica
-public import BINWire
+package import BINWire
 
 /// A node whose packets occur in a capture.
 public struct CapturedNode: Hashable, Comparable, Sendable {
@@ -30,7 +30,7 @@ public struct CapturedNode: Hashable, Comparable, Sendable {
 /// The nodes of a capture with their addresses, releases and restarts.
 ///
 /// Collect the nodes in a first pass over the capture, because later packets of a node help to interpret earlier ones.
-public struct CaptureNodes: PacketSink, Sendable {
+package struct CaptureNodes: PacketSink, Sendable {
     /// Shows which node has an IP address: counts how many packets from or to the address name each node.
     private struct Votes {
         /// The number of PING and PONG packets that name each node. They always come from the node's own address,
@@ -52,10 +52,10 @@ public struct CaptureNodes: PacketSink, Sendable {
     }
 
     /// The interpreter that read all packets. It knows which releases each sender may run.
-    public private(set) var interpreter: Interpreter
+    package private(set) var interpreter: Interpreter
     /// The time of the first packet in the capture.
-    public private(set) var firstTime: CaptureTime?
-    public private(set) var lastTime: CaptureTime?
+    package private(set) var firstTime: CaptureTime?
+    package private(set) var lastTime: CaptureTime?
     /// The latest packet. Sinks that contain this one need not interpret it again.
     private(set) var description = PacketDescription()
     /// Whether ``description`` must list the fields of each packet.
@@ -73,9 +73,9 @@ public struct CaptureNodes: PacketSink, Sendable {
     private static let capabilityLimit = 64
 
     /// - Parameter release: the release of all nodes; nil to detect it.
-    public init(release: Release? = nil) { interpreter = Interpreter(release: release) }
+    package init(release: Release? = nil) { interpreter = Interpreter(release: release) }
 
-    public mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+    package mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         firstTime = firstTime ?? origin.time
         lastTime = max(lastTime ?? origin.time, origin.time)
         restarts.notePacket(origin)
@@ -103,7 +103,7 @@ public struct CaptureNodes: PacketSink, Sendable {
         }
     }
 
-    public mutating func ended(from origin: PacketOrigin) { restarts.noteEnd(origin) }
+    package mutating func ended(from origin: PacketOrigin) { restarts.noteEnd(origin) }
 
     /// Notes the signs by which a node without any capability differs from one whose list was not recorded.
     private mutating func noteActivity() {
@@ -145,15 +145,15 @@ public struct CaptureNodes: PacketSink, Sendable {
     // MARK: Results
 
     /// All nodes, ordered by id.
-    public var nodes: [CapturedNode] { Set(addresses.flatMap(nodes(at:))).sorted() }
+    package var nodes: [CapturedNode] { Set(addresses.flatMap(nodes(at:))).sorted() }
 
     /// The names of all nodes, by node id.
-    public var names: [Int32: String] {
+    package var names: [Int32: String] {
         Dictionary(nodes.map { ($0.id, $0.name) }, uniquingKeysWith: { first, _ in first })
     }
 
     /// Returns the node at an address; nil unless there is exactly one.
-    public func node(at address: IPAddress) -> CapturedNode? {
+    package func node(at address: IPAddress) -> CapturedNode? {
         let nodes = nodes(at: address)
         return nodes.count == 1 ? nodes[0] : nil
     }
@@ -169,13 +169,13 @@ public struct CaptureNodes: PacketSink, Sendable {
     }
 
     /// Returns the node whose id or IP address is `name`.
-    public func node(named name: String) -> CapturedNode? {
+    package func node(named name: String) -> CapturedNode? {
         if let address = IPAddress(name), let node = node(at: address) { return node }
         return nodes.first { $0.name == name }
     }
 
     /// Returns the times at which a node stopped before a restart, in ascending order. It lost its state each time.
-    public func restarts(of node: CapturedNode) -> [CaptureTime] {
+    package func restarts(of node: CapturedNode) -> [CaptureTime] {
         addresses.filter { self.node(at: $0) == node }.flatMap { restarts.restarts(at: $0) }.sorted()
     }
 
@@ -194,7 +194,7 @@ public struct CaptureNodes: PacketSink, Sendable {
     }
 
     /// Returns the releases that fit all packets of a node; all releases if it sent none.
-    public func releases(of node: CapturedNode) -> ReleaseSet {
+    package func releases(of node: CapturedNode) -> ReleaseSet {
         var releases = ReleaseSet.all
         for (sender, fitting) in interpreter.senders {
             let isNode =
@@ -215,7 +215,7 @@ public struct CaptureNodes: PacketSink, Sendable {
     }
 
     /// Returns the newest release that fits all packets of a node.
-    public func release(of node: CapturedNode) -> Release {
+    package func release(of node: CapturedNode) -> Release {
         if let forced = interpreter.forcedRelease { return forced }
         if let newest = releases(of: node).newest, releases(of: node) != .all { return newest }
         // Assumes that a node without packets of its own runs the newest release of the other nodes.

@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 import BINReplica
 import BINWire
 

@@ -1,45 +1,45 @@
-public import BINCapture
-public import BINCluster
-public import BINMessages
-public import BINWire
+package import BINCapture
+package import BINCluster
+package import BINMessages
+package import BINWire
 
 /// The nodes of a cluster and their links, capabilities and sharing tags.
-public struct ClusterTopology: Hashable, Sendable {
-    public struct Node: Hashable, Sendable {
+package struct ClusterTopology: Hashable, Sendable {
+    package struct Node: Hashable, Sendable {
         /// The address at which the node listens, such as `bin:10.0.0.1:5555`.
-        public var url: String?
+        package var url: String?
         /// The releases that fit all packets of the node; nil if it sent none.
-        public var releases: ReleaseSet?
+        package var releases: ReleaseSet?
         /// The nodes to which this node reports a link.
-        public var neighbours: Set<Int32> = []
+        package var neighbours: Set<Int32> = []
         /// The capabilities of the node, by name. The value is true if the node has all data of the capability.
-        public var capabilities: [String: Bool] = [:]
+        package var capabilities: [String: Bool] = [:]
         /// The sharing tags that are active on this node, according to the latest report.
-        public var tags: Set<String> = []
+        package var tags: Set<String> = []
         /// The sharing tags that a server lists as backup.
         package var backupTags: Set<String> = []
 
-        public init(url: String? = nil, neighbours: Set<Int32> = []) {
+        package init(url: String? = nil, neighbours: Set<Int32> = []) {
             self.url = url
             self.neighbours = neighbours
         }
     }
 
-    public var cluster: Int32
+    package var cluster: Int32
     /// The nodes of the cluster, by id.
-    public var nodes: [Int32: Node] = [:]
+    package var nodes: [Int32: Node] = [:]
     /// The sharing tags that are active on no node, because several nodes gave them up.
-    public var idleTags: Set<String> = []
+    package var idleTags: Set<String> = []
     /// The sharing tags that may be active on a node which has not said so.
     package var unplacedTags: Set<String> = []
     /// The links of which a capture has no packet, each with the lower id first. They may be up or down.
     package var unobservedLinks: [NodePair] = []
 
-    public init(cluster: Int32) { self.cluster = cluster }
+    package init(cluster: Int32) { self.cluster = cluster }
 
     /// Creates the topology that a member of a live cluster sees, including the member itself.
     /// - Parameter url: the address at which the member listens.
-    public init(_ snapshot: ClusterSnapshot, url: BINEndpoint) {
+    package init(_ snapshot: ClusterSnapshot, url: BINEndpoint) {
         cluster = snapshot.cluster
         var own = Node(url: url.description)
         for peer in snapshot.nodes {
@@ -57,7 +57,7 @@ public struct ClusterTopology: Hashable, Sendable {
     }
 
     /// Returns whether both nodes report a link to each other.
-    public func isMutual(_ one: Int32, _ other: Int32) -> Bool {
+    package func isMutual(_ one: Int32, _ other: Int32) -> Bool {
         nodes[one]?.neighbours.contains(other) == true && nodes[other]?.neighbours.contains(one) == true
     }
 
@@ -106,20 +106,20 @@ public struct ClusterTopology: Hashable, Sendable {
 }
 
 /// A packet sink that collects the topology of a cluster, as it is at the end of a capture.
-public struct CapturedTopology: CollectingSink, Sendable {
-    public internal(set) var problems = CaptureProblems()
+package struct CapturedTopology: CollectingSink, Sendable {
+    package internal(set) var problems = CaptureProblems()
     private var reported: ClusterTopology
     private var observer: ClusterObserver
 
     /// - Parameter release: the release of all nodes; nil to detect it.
-    public init(cluster: Int32, release: Release? = nil) {
+    package init(cluster: Int32, release: Release? = nil) {
         reported = ClusterTopology(cluster: cluster)
         observer = ClusterObserver(release: release)
     }
 
     /// Nodes report their links and tags only when these change, and some reports are wrong. So the links are those on which
     /// packets arrive, and tags that several nodes gave up are active nowhere.
-    public var topology: ClusterTopology {
+    package var topology: ClusterTopology {
         guard let cluster = observer.cluster() else { return reported }
         let picture = ClusterPicture(cluster)
         let senders = observer.capture.interpreter.senders
@@ -159,14 +159,14 @@ public struct CapturedTopology: CollectingSink, Sendable {
         try? reported.apply(packet, message.kind, in: layout)
     }
 
-    public mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+    package mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
         problems.append(.notice(notice), origin)
         observer.notice(notice, from: origin)
     }
 
-    public mutating func ended(from origin: PacketOrigin) { observer.ended(from: origin) }
+    package mutating func ended(from origin: PacketOrigin) { observer.ended(from: origin) }
 
-    public mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
+    package mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
         observer.connection(event, from: origin)
     }
 }

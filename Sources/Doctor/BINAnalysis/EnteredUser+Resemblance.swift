@@ -1,5 +1,4 @@
 package import BINReplica
-import BINWire
 import Phrases
 
 extension EnteredUser {

@@ -1,7 +1,7 @@
-public import BINCapture
+package import BINCapture
 import BINFormats
-public import BINMessages
-public import BINWire
+package import BINMessages
+package import BINWire
 import Phrases
 import Synchronization
 
@@ -16,10 +16,10 @@ import Synchronization
 ///
 /// The fields of a schema compare by their type. An element has the name of its list, optional or dictionary. For the
 /// dictionary `tags`, `tagsKey` stands for the keys and `tagsCount` for their number. An absent optional equals `none`.
-public struct PacketFilter: Sendable {
+package struct PacketFilter: Sendable {
     /// The error for an invalid filter expression.
-    public struct SyntaxError: Error, CustomStringConvertible {
-        public let description: String
+    package struct SyntaxError: Error, CustomStringConvertible {
+        package let description: String
     }
 
     private enum Comparison: String, CaseIterable {
@@ -121,10 +121,10 @@ public struct PacketFilter: Sendable {
     package var unorderedKey: String? { doubt.key.withLock { $0 } }
 
     /// Whether the filter has no terms, so that every packet passes.
-    public var isEmpty: Bool { expressions.isEmpty }
+    package var isEmpty: Bool { expressions.isEmpty }
 
     /// - Parameter texts: the filter expressions. A packet must match all of them.
-    public init(_ texts: [String]) throws(SyntaxError) { try self.init(texts, catalogue: .declared) }
+    package init(_ texts: [String]) throws(SyntaxError) { try self.init(texts, catalogue: .declared) }
 
     package init(_ texts: [String], catalogue: Catalogue) throws(SyntaxError) {
         guard !texts.isEmpty else { return }
@@ -267,7 +267,7 @@ public struct PacketFilter: Sendable {
 
     /// Returns whether a packet passes the filter. An envelope passes if one of the packets inside does.
     /// - Parameter time: when the packet was sent. Without it, no term with the key `time` matches.
-    public func matches(
+    package func matches(
         _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, at time: CaptureTime? = nil
     ) -> Bool {
         if description.packets.isEmpty {
@@ -277,7 +277,7 @@ public struct PacketFilter: Sendable {
     }
 
     /// Returns whether a packet in an envelope passes the filter. Each term may match the packet or its envelope.
-    public func matches(
+    package func matches(
         _ packet: EnvelopedPacket, inside bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription,
         at time: CaptureTime? = nil
     ) -> Bool {

@@ -3,15 +3,15 @@ import BINMessages
 import BINWire
 
 /// The sender and the receiver of a captured packet.
-public struct PacketRoute: Hashable, Sendable {
+package struct PacketRoute: Hashable, Sendable {
     /// The node that created the packet. Another node may have forwarded it.
-    public var sender: CapturedNode
+    package var sender: CapturedNode
     /// The node to which the packet is addressed; nil if unknown.
-    public var receiver: CapturedNode?
+    package var receiver: CapturedNode?
     /// Whether this is the first copy of the packet. The sender sends one copy to each node.
-    public var isFirstCopy: Bool
+    package var isFirstCopy: Bool
     /// Whether the connection leads to ``receiver``, not to a node that forwards the packet.
-    public var isDelivered: Bool
+    package var isDelivered: Bool
 }
 
 /// Finds the routes of captured packets. To recognise copies, it needs every packet of the capture.

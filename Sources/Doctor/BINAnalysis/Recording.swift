@@ -17,7 +17,7 @@ public struct Recording: Sendable {
     public typealias Progress = (_ file: String, _ bytes: UInt64, _ total: UInt64?) -> Void
 
     public let files: [String]
-    public let nodes: CaptureNodes
+    package let nodes: CaptureNodes
     private let capture: CaptureSet
     private let release: Release?
     /// The observations of the first pass; nil if it found only the nodes.
@@ -45,11 +45,6 @@ public struct Recording: Sendable {
         try Recording.read(capture, into: &observer, progress)
         (files, self.capture, self.release) = (capture.paths, capture, release)
         (nodes, self.observer) = (observer.capture, observer)
-    }
-
-    /// Finds the syncs that broke off. A receiver keeps the records that had arrived, but no packet tells how many these are.
-    public func brokenSyncs(progress: Progress? = nil) throws(RecordingError) -> [Finding] {
-        try observedCluster(progress: progress)?.findings(by: [.syncOverrun]) ?? []
     }
 
     /// Returns the links, syncs and coverage; nil if no packet is of a cluster.
@@ -82,7 +77,7 @@ public struct Recording: Sendable {
 
     /// Rebuilds the state of a node.
     /// - Parameters:
-    ///   - node: a node of ``nodes``.
+    ///   - node: a node of `nodes`.
     ///   - since: the time of the first packet to apply; by default the beginning of the recording.
     ///   - time: the time for which to return the state; by default the end of the recording.
     ///   - configure: changes the rules by which the node applies packets. The defaults are those of its release.

@@ -1,27 +1,27 @@
-public import BINCapture
+package import BINCapture
 import BINMessages
 import BINWire
 
 /// The sizes of syncs. In a sync, one node sends all its data of a capability to another node.
-public struct SyncStatistics: Sendable {
-    public struct Sync: Sendable {
-        public var donor: Int32
-        public var receiver: Int32
-        public var capability: String
-        public var packets = 0
-        public var bytes = 0
+package struct SyncStatistics: Sendable {
+    package struct Sync: Sendable {
+        package var donor: Int32
+        package var receiver: Int32
+        package var capability: String
+        package var packets = 0
+        package var bytes = 0
         /// The number of records, such as contacts. An address of record also counts as one.
-        public var records = 0
-        public var start: CaptureTime
-        public var end: CaptureTime
+        package var records = 0
+        package var start: CaptureTime
+        package var end: CaptureTime
 
-        public var duration: Duration {
+        package var duration: Duration {
             .nanoseconds(max(0, end.nanosecondsSinceEpoch &- start.nanosecondsSinceEpoch))
         }
     }
 
     /// The syncs in the order in which they began.
-    public private(set) var syncs: [Sync] = []
+    package private(set) var syncs: [Sync] = []
     /// The indexes in ``syncs`` of those that have not ended.
     private var running: [Int] = []
 

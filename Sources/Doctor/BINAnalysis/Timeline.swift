@@ -37,7 +37,7 @@ public struct Timeline: CollectingSink {
     public struct Mention: Sendable {
         /// The names of the nodes at both ends of the connection.
         public var connection: (source: String, destination: String)
-        public var route: PacketRoute
+        package var route: PacketRoute
         public var capability: String
         public var message: String
         /// The fields of the message. For a sync packet, the fields of one chunk.
@@ -124,7 +124,7 @@ public struct Timeline: CollectingSink {
     // MARK: Results
 
     /// Returns the number of packets about the user or call that a node received.
-    public func received(by node: CapturedNode) -> Int { nodes.first { $0.node == node }?.received ?? 0 }
+    package func received(by node: CapturedNode) -> Int { nodes.first { $0.node == node }?.received ?? 0 }
 
     /// Returns the number of packets about the user or call that a node sent.
     public func sent(by node: CapturedNode) -> Int { nodes.first { $0.node == node }?.sent ?? 0 }

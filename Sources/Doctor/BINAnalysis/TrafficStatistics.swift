@@ -1,26 +1,26 @@
-public import BINCapture
-public import BINMessages
-public import BINWire
+package import BINCapture
+package import BINMessages
+package import BINWire
 
 /// Packet and byte counts by kind of packet, and the nodes that sent the packets.
-public struct TrafficStatistics: Sendable {
+package struct TrafficStatistics: Sendable {
     /// The properties that packets of one kind share.
-    public struct Kind: Hashable, Comparable, Sendable {
-        public var capability: String
-        public var type: Int32 = 0
+    package struct Kind: Hashable, Comparable, Sendable {
+        package var capability: String
+        package var type: Int32 = 0
         /// The name of the message; nil if the message is unknown.
-        public var message: String?
+        package var message: String?
         /// The version in the packet header; nil for OpenSIPS 2.1, which does not send one.
-        public var version: Int16?
+        package var version: Int16?
 
-        public static func < (left: Self, right: Self) -> Bool {
+        package static func < (left: Self, right: Self) -> Bool {
             (left.capability, left.type, left.version ?? -1) < (right.capability, right.type, right.version ?? -1)
         }
     }
 
-    public struct Count: Hashable, Sendable {
-        public var packets: UInt64 = 0
-        public var bytes: UInt64 = 0
+    package struct Count: Hashable, Sendable {
+        package var packets: UInt64 = 0
+        package var bytes: UInt64 = 0
 
         mutating func add(_ length: Int) {
             packets += 1
@@ -29,9 +29,9 @@ public struct TrafficStatistics: Sendable {
     }
 
     /// Packet and byte counts, by kind and in total.
-    public struct Tally: Sendable {
-        public private(set) var kinds: [Kind: Count] = [:]
-        public private(set) var total = Count()
+    package struct Tally: Sendable {
+        package private(set) var kinds: [Kind: Count] = [:]
+        package private(set) var total = Count()
 
         /// The maximum number of kinds that are counted separately. Further kinds are counted as `(others)`.
         private static let kindLimit = 10_000
@@ -47,26 +47,26 @@ public struct TrafficStatistics: Sendable {
     }
 
     /// A sender of packets: a node or, if its packets name no node, an address.
-    public struct Source: Sendable {
-        public var sender: Sender
+    package struct Source: Sendable {
+        package var sender: Sender
         /// The address from which the sender's first packet came.
-        public var address: IPAddress
+        package var address: IPAddress
         /// The releases that fit all packets of the sender.
-        public var releases: ReleaseSet
+        package var releases: ReleaseSet
     }
 
     /// The packets as they were captured. An envelope counts as one packet.
-    public private(set) var packets = Tally()
+    package private(set) var packets = Tally()
     /// The packets inside envelopes (Spec/extensions/deflate.md).
-    public private(set) var enveloped = Tally()
+    package private(set) var enveloped = Tally()
     /// The byte sequences that violate a framing rule.
-    public private(set) var refused = Count()
-    public private(set) var syncs = SyncStatistics()
+    package private(set) var refused = Count()
+    package private(set) var syncs = SyncStatistics()
     private var addresses: [Sender: IPAddress] = [:]
 
-    public init() {}
+    package init() {}
 
-    public mutating func add(
+    package mutating func add(
         _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, from origin: PacketOrigin
     ) {
         packets.add(bytes, header, description)
@@ -77,16 +77,16 @@ public struct TrafficStatistics: Sendable {
     }
 
     /// Counts a packet that was inside an envelope.
-    public mutating func add(_ packet: EnvelopedPacket) {
+    package mutating func add(_ packet: EnvelopedPacket) {
         enveloped.add(packet.bytes.span.bytes, packet.header, packet.description)
     }
 
     /// Counts bytes that violate a framing rule.
-    public mutating func addRefused(_ bytes: Int) { refused.add(bytes) }
+    package mutating func addRefused(_ bytes: Int) { refused.add(bytes) }
 
     /// Returns all senders: first the nodes, ordered by cluster and id, then the addresses.
     /// - Parameter interpreter: the interpreter that described the packets.
-    public func sources(_ interpreter: Interpreter) -> [Source] {
+    package func sources(_ interpreter: Interpreter) -> [Source] {
         func order(_ sender: Sender) -> (Int, Int64, UInt64) {
             switch sender {
             case .node(let cluster, let node): (0, Int64(cluster), UInt64(bitPattern: Int64(node)))

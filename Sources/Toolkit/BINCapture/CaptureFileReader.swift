@@ -9,18 +9,18 @@ public struct LinkType: RawRepresentable, Hashable, Sendable, BitwiseCopyable {
     public init(rawValue: UInt32) { self.rawValue = rawValue }
 
     /// BSD loopback: each frame begins with the address family, in the byte order of the capturing machine.
-    public static let null = LinkType(rawValue: 0)
+    package static let null = LinkType(rawValue: 0)
     public static let ethernet = LinkType(rawValue: 1)
     /// IPv4 or IPv6 without a link layer.
     public static let rawIP = LinkType(rawValue: 101)
     /// OpenBSD loopback: each frame begins with the address family, in network byte order.
-    public static let loop = LinkType(rawValue: 108)
+    package static let loop = LinkType(rawValue: 108)
     /// Linux cooked capture (interface `any`).
-    public static let linuxCooked = LinkType(rawValue: 113)
-    public static let ipv4 = LinkType(rawValue: 228)
-    public static let ipv6 = LinkType(rawValue: 229)
+    package static let linuxCooked = LinkType(rawValue: 113)
+    package static let ipv4 = LinkType(rawValue: 228)
+    package static let ipv6 = LinkType(rawValue: 229)
     /// Linux cooked capture, version 2.
-    public static let linuxCooked2 = LinkType(rawValue: 276)
+    package static let linuxCooked2 = LinkType(rawValue: 276)
     /// The log of Linux netfilter (interface `nflog`).
     static let netfilterLog = LinkType(rawValue: 239)
 }
@@ -57,7 +57,7 @@ public struct CapturedFrame: Hashable, Sendable {
 /// ```
 public struct CaptureFileReader: ~Copyable, Sendable {
     @frozen
-    public enum Format: String, Hashable, Sendable {
+    package enum Format: String, Hashable, Sendable {
         case pcap
         case pcapng
     }
@@ -125,7 +125,7 @@ public struct CaptureFileReader: ~Copyable, Sendable {
         magic == PCAPNGReader.sectionHeader || PCAPReader.isMagic(magic)
     }
 
-    public var format: Format {
+    package var format: Format {
         switch reader {
         case .pcap: .pcap
         case .pcapng: .pcapng
@@ -133,13 +133,13 @@ public struct CaptureFileReader: ~Copyable, Sendable {
     }
 
     /// The number of bytes read from the input, up to the end of the last frame.
-    public var offset: UInt64 { window.offset }
+    package var offset: UInt64 { window.offset }
 
     /// The number of bytes of ``totalBytes`` that were read. Unlike ``offset``, it counts compressed bytes.
     var inputOffset: UInt64 { window.inputOffset }
 
     /// The size of the input in bytes; nil for pipes.
-    public var totalBytes: UInt64? { window.totalBytes }
+    package var totalBytes: UInt64? { window.totalBytes }
 
     /// Returns the next frame, or nil at the end of the file. After an error, every call throws the same error.
     /// - Parameter beforeReading: called before each read from the input, which may block.

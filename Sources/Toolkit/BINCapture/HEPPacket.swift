@@ -4,20 +4,20 @@ import BINWire
 ///
 /// Homer shows packets with the same ``correlationID`` together: the SIP messages of a call, and what the servers replicated
 /// about it.
-public struct HEPPacket: Hashable, Sendable {
-    public var origin: PacketOrigin
-    public var correlationID: String?
+package struct HEPPacket: Hashable, Sendable {
+    package var origin: PacketOrigin
+    package var correlationID: String?
     /// The text that Homer shows.
-    public var payload: [UInt8]
+    package var payload: [UInt8]
 
-    public init(_ payload: [UInt8], from origin: PacketOrigin, correlationID: String? = nil) {
+    package init(_ payload: [UInt8], from origin: PacketOrigin, correlationID: String? = nil) {
         self.payload = payload
         self.origin = origin
         self.correlationID = correlationID
     }
 
     /// The packet as the content of a datagram. Texts that do not fit are cut.
-    public var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         let (source, destination) = (origin.source.address.unmapped, origin.destination.address.unmapped)
         let time = Swift.max(origin.time.nanosecondsSinceEpoch, 0)
         var bytes = Array("HEP3".utf8)

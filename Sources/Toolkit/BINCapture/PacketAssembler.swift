@@ -49,7 +49,7 @@ public struct PacketAssembler: Sendable {
     }
 
     /// The number of TCP streams that are being read. Each direction of a connection is one stream.
-    public var followedStreams: Int { streams.count }
+    package var followedStreams: Int { streams.count }
 
     /// Processes a frame. If this completes any packets, passes them to `sink`.
     /// - Parameter originalLength: not used, because the IP header tells how many bytes were not captured.

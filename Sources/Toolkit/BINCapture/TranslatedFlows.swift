@@ -1,5 +1,3 @@
-import BINWire
-
 /// Finds the flows that only repeat another one with other addresses. The host of a container has each frame before and
 /// after NAT, and a capture of all its interfaces has both.
 ///

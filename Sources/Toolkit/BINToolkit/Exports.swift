@@ -1,11 +1,15 @@
-// The names that Guides/packets.md teaches, and those in their signatures. Whole modules would bring hundreds more, among them
-// `Decoder` and `Pipe`, which hide those of Swift and Foundation.
+// The names that Guides/packets.md teaches, and those in their signatures.
 
 @_exported public import struct BINMessages.AddressOfRecord
+@_exported public import struct BINMessages.AoRRecord
 @_exported public import struct BINMessages.BranchFlags
+@_exported public import struct BINMessages.BridgeAggregate
 @_exported public import struct BINMessages.Contact
 @_exported public import struct BINMessages.ContactFlags
+@_exported public import struct BINMessages.ContactID
 @_exported public import struct BINMessages.ContactKey
+@_exported public import enum BINMessages.ContactMatching
+@_exported public import struct BINMessages.ContactSyncSummary
 @_exported public import struct BINMessages.ConversionFailure
 @_exported public import protocol BINMessages.CustomFields
 @_exported public import protocol BINMessages.CustomMessage
@@ -16,26 +20,43 @@
 @_exported public import struct BINMessages.LaterFields
 @_exported public import enum BINMessages.PipeAlgorithm
 @_exported public import struct BINMessages.PipeCount
+@_exported public import struct BINMessages.PipeFlags
 @_exported public import enum BINMessages.ProductionFailure
 @_exported public import struct BINMessages.ProfileCount
 @_exported public import struct BINMessages.Release
+@_exported public import struct BINMessages.ReleaseSet
 @_exported public import enum BINMessages.ReplicationChange
 @_exported public import struct BINMessages.ReplicationConsumer
 @_exported public import struct BINMessages.ReplicationEvent
+@_exported public import enum BINMessages.ReplicationOrigin
 @_exported public import struct BINMessages.ReplicationProducer
+@_exported public import struct BINMessages.SIPMethods
 @_exported public import struct BINMessages.Schema
 @_exported public import struct BINMessages.SchemaError
 @_exported public import enum BINTransport.ClientEvent
+@_exported public import enum BINTransport.CloseReason
+@_exported public import struct BINTransport.InboundPackets
 @_exported public import struct BINTransport.PacketCompression
 @_exported public import class BINTransport.PacketConnection
+@_exported public import class BINTransport.PacketInbox
 @_exported public import struct BINTransport.PacketListener
+@_exported public import enum BINTransport.PacketLossReason
 @_exported public import struct BINTransport.PacketSender
 @_exported public import enum BINTransport.SendError
+@_exported public import struct BINTransport.SocketFailure
 @_exported public import class BINTransport.TransportCounters
+@_exported public import struct BINTransport.TransportError
+@_exported public import struct BINTransport.TransportLimits
+@_exported public import enum BINTransport.TransportMetric
 @_exported public import struct BINWire.BINEndpoint
+@_exported public import enum BINWire.Framing
+@_exported public import struct BINWire.IPAddress
+@_exported public import struct BINWire.PacketHeader
 @_exported public import struct BINWire.Routing
+@_exported public import struct BINWire.Text
 @_exported public import struct BINWire.WireError
 
 #if TLS
+    @_exported public import struct BINTransport.CertificateFingerprint
     @_exported public import struct BINTransport.TLSOptions
 #endif

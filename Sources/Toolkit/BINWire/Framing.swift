@@ -15,14 +15,14 @@ public enum Framing: UInt8, Hashable, Sendable, CaseIterable {
     public static let maximumLength = 65535
 
     /// The maximum packet size in bytes since 4.0: 20 bytes less than before, because a relay may append five integers.
-    public static let maximumLengthSince4_0 = 65515
+    package static let maximumLengthSince4_0 = 65515
 
     /// The maximum UDP payload over IPv4 in bytes.
     public static let maximumDatagram = 65507
 
     /// The number of bytes before the capability name.
     @inlinable
-    public var fixedHeaderSize: Int {
+    package var fixedHeaderSize: Int {
         switch self {
         case .v2_1, .v2_3: 12
         case .v2_2: 16
@@ -32,7 +32,7 @@ public enum Framing: UInt8, Hashable, Sendable, CaseIterable {
     /// The minimum packet size in bytes: the fixed header, a capability name of one byte, and the type. In 2.1 it is
     /// one byte more, because receivers of 2.1 drop datagrams under 18 bytes.
     @inlinable
-    public var minimumLength: Int {
+    package var minimumLength: Int {
         switch self {
         case .v2_1: 18
         case .v2_2: 21
@@ -42,11 +42,11 @@ public enum Framing: UInt8, Hashable, Sendable, CaseIterable {
 
     /// The size of the length field before each string, in bytes.
     @inlinable
-    public var textLengthSize: Int { self == .v2_3 ? 2 : 4 }
+    package var textLengthSize: Int { self == .v2_3 ? 2 : 4 }
 
     /// The number of bytes up to the end of the length field. Meaningless in 2.1, which has no such field.
     @inlinable
-    public var lengthPrefixSize: Int { self == .v2_3 ? 8 : 6 }
+    package var lengthPrefixSize: Int { self == .v2_3 ? 8 : 6 }
 }
 
 extension Framing: CustomStringConvertible {

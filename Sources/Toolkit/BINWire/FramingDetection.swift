@@ -1,5 +1,5 @@
 /// The result of ``Framing/detect(stream:)`` and ``Framing/detect(datagram:)``.
-public enum FramingDetection: Hashable, Sendable {
+package enum FramingDetection: Hashable, Sendable {
     /// The bytes are the start of a packet with the given framing.
     case packet(Framing)
     case needsMoreBytes
@@ -13,7 +13,7 @@ extension Framing {
 
     /// Detects the generation of a stream by its magic, length and capability name. At offset 12, a 2.3 packet has the
     /// first letters of the name, and a 2.2 packet the length of the name.
-    public static func detect(stream bytes: RawSpan) -> FramingDetection {
+    package static func detect(stream bytes: RawSpan) -> FramingDetection {
         guard bytes.byteCount >= 4 else { return .needsMoreBytes }
         guard bytes.uint32(uncheckedAt: 0) == magic else { return .notBIN }
         guard bytes.byteCount >= Framing.v2_2.minimumLength else {
@@ -34,7 +34,7 @@ extension Framing {
     }
 
     /// Detects the generation of a datagram: 2.1 if the CRC-32 matches, 2.3 if the length field does.
-    public static func detect(datagram bytes: RawSpan) -> FramingDetection {
+    package static func detect(datagram bytes: RawSpan) -> FramingDetection {
         guard bytes.byteCount >= Framing.v2_3.minimumLength, bytes.uint32(uncheckedAt: 0) == magic else {
             return .notBIN
         }

@@ -35,13 +35,13 @@ public struct IPAddress: Hashable, Sendable, BitwiseCopyable {
 
     /// The IPv4 address inside an IPv4-mapped address (`::ffff:a.b.c.d`); otherwise the address itself. Use it to
     /// compare peers, because sockets for both families report IPv4 peers in the mapped form.
-    public var unmapped: IPAddress {
+    package var unmapped: IPAddress {
         isIPv6 && high == 0 && low >> 32 == 0xFFFF ? IPAddress(ipv4: UInt32(truncatingIfNeeded: low)) : self
     }
 
     /// The address by which connection limits identify a host. For IPv6, it contains only the first 64 bits, because
     /// one host can use a whole /64 network.
-    public var hostPrefix: IPAddress {
+    package var hostPrefix: IPAddress {
         let address = unmapped
         return address.isIPv6 ? IPAddress(ipv6High: high, low: 0) : address
     }
@@ -49,7 +49,7 @@ public struct IPAddress: Hashable, Sendable, BitwiseCopyable {
 
 extension IPAddress {
     /// Whether only this machine can reach the address.
-    public var isLoopback: Bool {
+    package var isLoopback: Bool {
         let address = unmapped
         return address.isIPv6 ? address.high == 0 && address.low == 1 : address.low >> 24 == 127
     }

@@ -34,7 +34,7 @@
     @usableFromInline
     static var slack: Int { 32 }
 
-    /// Creates a writer. For peers of release 4.0 and later, pass ``Framing/maximumLengthSince4_0``.
+    /// Creates a writer. For peers of release 4.0 and later, pass `Framing.maximumLengthSince4_0`.
     public init(maximumLength: Int = Framing.maximumLength) {
         let capacity = Swift.min(Swift.max(maximumLength, 64), Framing.maximumLength)
         self.maximumLength = capacity

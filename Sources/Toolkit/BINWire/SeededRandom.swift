@@ -1,13 +1,13 @@
 /// A random number generator that returns the same numbers for the same seed on every machine (SplitMix64).
-public struct SeededRandom: RandomNumberGenerator, Sendable {
+package struct SeededRandom: RandomNumberGenerator, Sendable {
     /// The difference between two successive states: 2⁶⁴ divided by the golden ratio.
     package static let increment: UInt64 = 0x9E37_79B9_7F4A_7C15
 
     private var state: UInt64
 
-    public init(seed: UInt64) { state = seed }
+    package init(seed: UInt64) { state = seed }
 
-    public mutating func next() -> UInt64 {
+    package mutating func next() -> UInt64 {
         defer { state &+= SeededRandom.increment }
         return SeededRandom.mix(state)
     }

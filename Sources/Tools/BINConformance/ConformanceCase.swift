@@ -1,6 +1,6 @@
 /// A group of conformance cases. The groups run in this order.
 /// `requester` comes early, because the target requests syncs only until it has all data.
-public enum ConformanceGroup: String, Sendable, CaseIterable {
+package enum ConformanceGroup: String, Sendable, CaseIterable {
     case join
     case requester
     case link
@@ -21,7 +21,7 @@ public enum ConformanceGroup: String, Sendable, CaseIterable {
     case ack
 
     /// The heading of the group in reports.
-    public var title: String {
+    package var title: String {
         switch self {
         case .join: "Joining"
         case .requester: "Sync with the target as requester"
@@ -46,16 +46,16 @@ public enum ConformanceGroup: String, Sendable, CaseIterable {
 }
 
 /// A test that shows whether a live node follows certain rules of the specification.
-public struct ConformanceCase: Sendable {
-    public let group: ConformanceGroup
+package struct ConformanceCase: Sendable {
+    package let group: ConformanceGroup
     /// The number of the case in its group, from 1. Numbers of removed cases are not used again.
-    public let number: Int
+    package let number: Int
     /// The rules of the specification that the case checks, such as `FR-28`.
-    public let rules: [String]
+    package let rules: [String]
     /// A description of the packets that the runner sends.
-    public let sent: String
+    package let sent: String
     /// A description of the expected reaction.
-    public let expected: String
+    package let expected: String
     let run: Run
 
     enum Run: Sendable {
@@ -92,10 +92,10 @@ public struct ConformanceCase: Sendable {
     }
 
     /// The name of the case, such as `framing/3`.
-    public var id: String { "\(group.rawValue)/\(number)" }
+    package var id: String { "\(group.rawValue)/\(number)" }
 
     /// Whether the case sends invalid packets, which may crash a target with bugs.
-    public var isHostile: Bool { group == .robustness }
+    package var isHostile: Bool { group == .robustness }
 
     /// The kind of target that the case tests.
     package var role: ConformanceTarget.Role {
@@ -107,7 +107,7 @@ public struct ConformanceCase: Sendable {
     }
 
     /// All cases in the order in which they run.
-    public static var all: [ConformanceCase] {
+    package static var all: [ConformanceCase] {
         joinCases + requesterCases + linkCases + framingCases + routingCases + sequenceCases + floodCases + contactCases
             + dialogCases + cacheCases + statusCases + counterCases + presenceCases + donorCases + tagCases
             + robustnessCases + hostileContactCases + hostileDialogCases
@@ -116,7 +116,7 @@ public struct ConformanceCase: Sendable {
 }
 
 /// The result of a conformance case.
-public enum ConformanceVerdict: Hashable, Sendable {
+package enum ConformanceVerdict: Hashable, Sendable {
     /// The target reacted as expected. The text describes the reaction.
     case passed(String)
     /// The target reacted differently. The text describes its reaction.
@@ -124,7 +124,7 @@ public enum ConformanceVerdict: Hashable, Sendable {
     /// The case does not apply to the target. The text gives the reason.
     case skipped(String)
 
-    public var name: String {
+    package var name: String {
         switch self {
         case .passed: "passed"
         case .failed: "failed"
@@ -132,7 +132,7 @@ public enum ConformanceVerdict: Hashable, Sendable {
         }
     }
 
-    public var detail: String {
+    package var detail: String {
         switch self {
         case .passed(let text), .failed(let text), .skipped(let text): text
         }

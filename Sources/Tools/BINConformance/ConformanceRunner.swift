@@ -1,21 +1,21 @@
 import BINTransport
 
-public struct ConformanceResult: Sendable {
-    public let test: ConformanceCase
-    public let verdict: ConformanceVerdict
-    public let duration: Duration
+package struct ConformanceResult: Sendable {
+    package let test: ConformanceCase
+    package let verdict: ConformanceVerdict
+    package let duration: Duration
 }
 
 /// Runs conformance cases against a live node.
 ///
 /// The runner acts as two or more members of the target's cluster. The target remembers these members until it
 /// restarts, so do not test a node in production.
-public struct ConformanceRunner: Sendable {
-    public let target: ConformanceTarget
-    public let cases: [ConformanceCase]
+package struct ConformanceRunner: Sendable {
+    package let target: ConformanceTarget
+    package let cases: [ConformanceCase]
 
     /// Selects the cases for this kind of target. Hostile cases run only if `target.isHostile` is true.
-    public init(target: ConformanceTarget, cases: [ConformanceCase] = ConformanceCase.all) {
+    package init(target: ConformanceTarget, cases: [ConformanceCase] = ConformanceCase.all) {
         self.target = target
         self.cases = cases.filter {
             $0.role == target.role && (target.isHostile || !$0.isHostile) && target.level.includes($0)
@@ -23,13 +23,13 @@ public struct ConformanceRunner: Sendable {
     }
 
     /// The reason why the runner cannot test the target.
-    public struct Failure: Error, CustomStringConvertible {
-        public let description: String
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
     }
 
     /// Runs all cases, and reports each result immediately.
     /// - Throws: ``Failure`` if the target cannot be reached or does not accept the runner as a member.
-    public func run(report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
+    package func run(report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
         if let fault = target.fault { throw Failure(description: fault) }
         switch target.role {
         case .member: try await runCluster(report)

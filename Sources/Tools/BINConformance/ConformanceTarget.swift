@@ -1,8 +1,8 @@
-public import BINMessages
-public import BINWire
+package import BINMessages
+package import BINWire
 
 /// The node under test, and the settings of the runner.
-public struct ConformanceTarget: Sendable {
+package struct ConformanceTarget: Sendable {
     package enum Role: Sendable {
         /// A member of an OpenSIPS cluster.
         case member
@@ -13,33 +13,33 @@ public struct ConformanceTarget: Sendable {
     }
 
     /// The address at which the target listens, with the transport `bin:`.
-    public var endpoint: BINEndpoint
+    package var endpoint: BINEndpoint
     /// The OpenSIPS release of the target, 2.4 or later. It must be set, because packets do not contain it.
-    public var release: Release
-    public var cluster: Int32
+    package var release: Release
+    package var cluster: Int32
     /// The id of the runner's first node, at least 1. Further nodes use about thirty of the following ids.
-    public var node: Int32
+    package var node: Int32
     /// The local address of the runner's first node. On 127.0.0.0/8, each further node has the next address.
-    public var host: String
+    package var host: String
     /// The port of the runner's first node; 0 lets the system choose. The second node uses the same port if it has
     /// another address, and otherwise the next port.
-    public var port = 0
+    package var port = 0
     package var level = ConformanceLevel.full
     /// Whether to run cases with invalid packets, which may crash a target with bugs.
-    public var isHostile = false
+    package var isHostile = false
     package var role = Role.member
     /// The name of a sharing tag that is active on the target (CL-63).
-    public var activeTag: String?
+    package var activeTag: String?
     /// The SIP socket of the target that the test dialogs name, such as `udp:10.0.0.1:5060`; nil for port 5060 of the
     /// target's address. Servers refuse dialogs that name a socket of another server (DL-20).
-    public var sipSocket: String?
+    package var sipSocket: String?
     /// The seed for the random packets of the cases.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The time limit for reactions that depend on a timer of the target. Other reactions have a third of this time.
-    public var patience: Duration = .seconds(15)
-    public var unixTime: @Sendable () -> Int64
+    package var patience: Duration = .seconds(15)
+    package var unixTime: @Sendable () -> Int64
 
-    public init(
+    package init(
         endpoint: BINEndpoint, release: Release, cluster: Int32, node: Int32, host: String,
         unixTime: @escaping @Sendable () -> Int64
     ) {
@@ -52,7 +52,7 @@ public struct ConformanceTarget: Sendable {
     }
 
     /// The reason why the target cannot be tested with these settings; nil if it can.
-    public var fault: String? {
+    package var fault: String? {
         if endpoint.transport != .bin { return "cannot test \(endpoint): only bin: targets are supported" }
         if role == .member, layout == nil { return "cannot test \(release): only 2.4 and later are supported" }
         if cluster < 1 || node < 1 { return "ids of clusters and nodes must be 1 or more" }
@@ -87,7 +87,7 @@ public struct ConformanceTarget: Sendable {
     }
 
     /// Whether the runner is on 127.0.0.0/8, where each of its nodes gets its own address.
-    public var isLoopback: Bool {
+    package var isLoopback: Bool {
         let parts = host.split(separator: ".", omittingEmptySubsequences: false)
         return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil }
     }

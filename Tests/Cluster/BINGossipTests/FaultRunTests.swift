@@ -5,7 +5,7 @@ import Testing
 @testable import BINSimulation
 
 @Suite struct FaultRunTests {
-    /// Tests are built without optimisation, so only a few seeds are checked here. `.ci/run` checks two thousand with
+    /// Tests are built without optimisation, so only a few seeds are checked here. `make test-long` checks two thousand with
     /// `bin-dev simulate faults`.
     @Test(arguments: UInt64(1)...20)
     func `random faults break no guarantee`(seed: UInt64) {

@@ -12,7 +12,7 @@ import Testing
         -> TestPacket
     {
         var arena = Arena()
-        var pipe = Pipe()
+        var pipe = PipeEntry()
         pipe.name = arena.text("inv")
         pipe.flags = flags
         pipe.algorithm = algorithm
@@ -123,7 +123,7 @@ import Testing
 
     @Test func `counters of other clusters are counted separately and expire later`() throws {
         var arena = Arena()
-        var pipe = Pipe()
+        var pipe = PipeEntry()
         pipe.name = arena.text("inv")
         pipe.algorithm = 1
         pipe.flags = 1
@@ -148,7 +148,7 @@ import Testing
     @Test(arguments: [(Release(3, 0, 5), 3601), (Release(3, 1, 17), 3611), (newest, 21)] as [(Release, UInt64)])
     func `a pipe that only peers use expires after the time of the release`(release: Release, seconds: UInt64) throws {
         var arena = Arena()
-        var pipe = Pipe()
+        var pipe = PipeEntry()
         pipe.name = arena.text("inv")
         pipe.algorithm = 1
         pipe.flags = 1

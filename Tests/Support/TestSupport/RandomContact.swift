@@ -1,9 +1,9 @@
-public import BINMessages
-public import BINWire
+package import BINMessages
+package import BINWire
 
 /// Random contacts that can be sent to a given release.
-public enum RandomContact {
-    public static func make(for release: Release, _ random: inout SeededRandom) -> Contact {
+package enum RandomContact {
+    package static func make(for release: Release, _ random: inout SeededRandom) -> Contact {
         let aor = AddressOfRecord(text(1...30, &random), domain: text(1...10, &random))
         var contact = Contact(aor, uri: text(1...80, &random), expires: random.next())
         if Bool.random(using: &random) { contact.id = ContactID(random.next() >> 2) }
@@ -33,13 +33,13 @@ public enum RandomContact {
         return contact
     }
 
-    public static func record(_ aor: AddressOfRecord, _ random: inout SeededRandom) -> AoRRecord {
+    package static func record(_ aor: AddressOfRecord, _ random: inout SeededRandom) -> AoRRecord {
         AoRRecord(
             aor, label: UInt32(truncatingIfNeeded: random.next()),
             nextContactLabel: UInt16.random(in: 0...AoRRecord.labelLimit, using: &random), keyValues: map(&random))
     }
 
-    public static func map(_ random: inout SeededRandom) -> KeyValues {
+    package static func map(_ random: inout SeededRandom) -> KeyValues {
         var map = KeyValues()
         for index in 0..<Int.random(in: 0...4, using: &random) {
             map["\(index)" + text(0...8, &random)] =
@@ -50,7 +50,7 @@ public enum RandomContact {
     }
 
     /// Returns random text with control characters, escaped characters and characters of several bytes.
-    public static func text(_ length: ClosedRange<Int>, _ random: inout SeededRandom) -> String {
+    package static func text(_ length: ClosedRange<Int>, _ random: inout SeededRandom) -> String {
         let letters: [Character] = [
             "a", "Z", "0", "@", ":", "\"", "\\", "/", "\n", "\t", "\u{1}", "\u{1f}", "é", "𝄞", "{",
         ]

@@ -12,7 +12,7 @@ public struct FuzzProperty: Sendable {
     /// The maximum length of an input, in bytes.
     public let largestInput: Int
     /// Generates and mutates inputs so that they pass the first checks.
-    public let inputs: any FuzzInputs
+    package let inputs: any FuzzInputs
     package let check: @Sendable (RawSpan) throws(Violation) -> Void
 
     package init(
@@ -23,6 +23,12 @@ public struct FuzzProperty: Sendable {
         self.largestInput = largestInput
         self.inputs = inputs
         self.check = check
+    }
+
+    /// Returns a mutated input. `seed` selects the change, and `plain` changes bytes without knowledge of their meaning.
+    public func mutate(_ input: [UInt8], seed: UInt64, plain: ([UInt8]) -> [UInt8]) -> [UInt8] {
+        var random = SeededRandom(seed: seed)
+        return inputs.mutate(input, &random, plain: plain)
     }
 
     /// Returns the violation that `input` causes; nil if the property holds. A trap is also a violation, but it ends

@@ -52,7 +52,7 @@ import Testing
             var arena = Arena()
             var message = PipeCounters()
             for pipe in ["inv", "sbt"] {
-                var record = Pipe()
+                var record = PipeEntry()
                 record.name = arena.text(pipe)
                 record.flags = 1
                 record.algorithm = 1

@@ -1,5 +1,4 @@
 import BINFormats
-import BINWire
 import Phrases
 
 /// The findings, events, repairs and planned work that one agent has seen, limited by age and number (AG-28).

@@ -1,5 +1,4 @@
 package import BINFormats
-import BINWire
 import ManagementProtocol
 
 /// A period or a moment in the history of a cluster. Times are seconds since 1970.

@@ -1,5 +1,4 @@
 import BINFormats
-import BINWire
 import ManagementProtocol
 
 /// The latest signs of life of an agent, its host and its server. The next run finds in them what it has missed (AG-28).

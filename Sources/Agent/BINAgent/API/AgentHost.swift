@@ -20,8 +20,6 @@ import Scheduling
 
 /// What an agent lends to the programs that connect to it: its copy, its members, the other agents and its leases.
 final class AgentHost: ProgramHost {
-    private typealias Kind = ClusterRecord.Kind
-
     private let own: LocalServer
     private let others: PeerAgents
     private let source: ServerSource

@@ -3,7 +3,6 @@ import BINAnalysis
 import BINFormats
 import BINMember
 import BINServices
-import BINWeb
 import ManagementProtocol
 import Metrics
 import OpenSIPSBIN

@@ -1,6 +1,5 @@
 import BINFormats
 import BINWeb
-import BINWire
 package import NIOHTTP1
 
 /// One request that an agent answers besides those of the console.

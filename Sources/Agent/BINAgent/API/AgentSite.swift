@@ -5,8 +5,6 @@ import BINNode
 import BINProvisioning
 import BINServices
 import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 import OpenSIPSBIN
 

@@ -6,7 +6,6 @@ import BINQuestions
 import BINServices
 import BINSources
 import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 

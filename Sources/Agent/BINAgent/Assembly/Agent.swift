@@ -3,8 +3,6 @@ import BINCapture
 import BINMember
 import BINNode
 import BINServices
-import BINWeb
-import OpenSIPSBIN
 import Scheduling
 
 /// A running agent: the parts that have started so far. ``AgentAssembly`` creates them.

@@ -7,7 +7,6 @@ import BINQuestions
 package import BINServices
 import BINSources
 import BINTransport
-import BINWeb
 import BINWire
 import LibC
 import OpenSIPSBIN

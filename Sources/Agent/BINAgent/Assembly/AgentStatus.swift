@@ -1,7 +1,6 @@
 import BINHealing
 import BINProvisioning
 import BINServices
-import BINWeb
 import Scheduling
 
 /// What the duties of an agent report at one moment. The page and the verdict read nothing else of them.

@@ -2,7 +2,6 @@ import AgentProtocol
 import BINManagement
 import BINMember
 import BINSources
-import BINWire
 import ManagementProtocol
 import Scheduling
 import ServerFacts

@@ -2,8 +2,6 @@ import AgentProtocol
 import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
-import BINWire
 import ManagementProtocol
 import Scheduling
 import ServerFacts

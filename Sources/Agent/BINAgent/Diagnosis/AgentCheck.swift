@@ -3,7 +3,6 @@ import BINAnalysis
 import BINFormats
 import BINManagement
 import BINMember
-import BINProvisioning
 import BINServices
 import ManagementProtocol
 

@@ -1,4 +1,3 @@
-import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINMember
@@ -7,7 +6,6 @@ import BINQuestions
 import BINReplica
 import BINServices
 import BINSources
-import BINWire
 import Scheduling
 
 /// Turns the picture of one host into that of the whole service. It runs once a second.

@@ -1,10 +1,7 @@
-import BINAnalysis
 import BINFormats
-import BINMember
 import BINMessages
 import BINProvisioning
 import BINServices
-import BINSources
 import BINWeb
 import BINWire
 import ManagementProtocol

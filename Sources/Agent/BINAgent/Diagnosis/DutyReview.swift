@@ -4,12 +4,6 @@ import BINCapture
 import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
-import BINProvisioning
-import BINQuestions
-import BINSources
-import BINWeb
-import BINWire
 import ManagementProtocol
 import Phrases
 import Scheduling

@@ -3,8 +3,6 @@ import BINCapture
 import BINFailover
 import BINProvisioning
 import BINServices
-import BINWeb
-import BINWire
 
 /// Turns the failures of failover on one host into findings.
 struct FailoverReview {

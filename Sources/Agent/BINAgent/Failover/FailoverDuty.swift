@@ -1,14 +1,11 @@
 import AgentProtocol
 import BINFailover
-import BINGossip
 import BINManagement
 import BINMember
 import BINNode
 import BINProvisioning
 import BINServices
 import BINTransport
-import BINWeb
-import BINWire
 import ManagementProtocol
 import Scheduling
 import ServiceLifecycle

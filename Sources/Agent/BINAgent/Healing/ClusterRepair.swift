@@ -4,7 +4,6 @@ import BINCluster
 package import BINHealing
 package import BINManagement
 import BINMember
-import BINMessages
 import BINReplica
 package import BINSources
 import BINTransport

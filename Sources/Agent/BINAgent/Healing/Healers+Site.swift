@@ -8,7 +8,6 @@ import BINProvisioning
 import BINServices
 import BINTransport
 import BINWeb
-import ManagementProtocol
 import Metrics
 import NIOHTTP1
 import NIOPosix

@@ -1,9 +1,7 @@
 import AgentProtocol
 import BINHealing
-import BINManagement
 import BINMember
 import BINProvisioning
-import BINSources
 import Scheduling
 
 /// The healing of an agent: one ``HealingService`` for each cluster in which its server shares records.

@@ -1,7 +1,6 @@
 import AgentProtocol
 import BINHealing
 import BINMessages
-import BINSources
 
 /// The reason why the healing of the local server is not shown to work. Its description is a phrase after "because".
 enum HealingProblem: Error, Equatable, Sendable, CustomStringConvertible {

@@ -3,12 +3,10 @@ import BINCapture
 import BINFormats
 import BINHealing
 import BINMember
-import BINMessages
 import BINProvisioning
 import BINServices
 import BINSources
 import BINTransport
-import BINWeb
 import BINWire
 import Scheduling
 

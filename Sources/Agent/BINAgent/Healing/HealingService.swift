@@ -1,14 +1,10 @@
 import AgentProtocol
-import BINCluster
 import BINHealing
-import BINManagement
 import BINMember
-import BINMessages
 import BINProvisioning
 import BINServices
 import BINSources
 import BINTransport
-import BINWire
 import NIOPosix
 import Scheduling
 

@@ -1,6 +1,5 @@
 import AgentProtocol
 package import BINHealing
-import BINMessages
 
 // The typed reasons of healing in words.
 

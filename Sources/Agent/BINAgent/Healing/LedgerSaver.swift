@@ -1,8 +1,6 @@
 import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
-import BINProvisioning
 import BINServices
 import BINStore
 import BINTransport

@@ -4,8 +4,6 @@ import BINManagement
 import BINMember
 import BINMessages
 import BINTransport
-import BINWire
-import ManagementProtocol
 import NIOPosix
 import Phrases
 import Scheduling

@@ -4,9 +4,6 @@ import BINFormats
 import BINHealing
 import BINReplica
 import BINServices
-import BINWeb
-import BINWire
-import ManagementProtocol
 import Metrics
 import Phrases
 

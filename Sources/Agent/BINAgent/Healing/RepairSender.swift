@@ -3,7 +3,6 @@ import BINCluster
 import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
 import BINProvisioning
 import BINReplica
 import BINSources

@@ -7,7 +7,6 @@ import BINQuestions
 import BINReplica
 import BINServices
 import BINSources
-import BINWire
 import ManagementProtocol
 import ServerFacts
 

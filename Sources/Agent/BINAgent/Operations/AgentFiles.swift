@@ -1,8 +1,6 @@
 import AgentProtocol
-import BINManagement
 import BINMember
 import BINServices
-import BINWire
 import LibC
 import Scheduling
 import ServiceLifecycle

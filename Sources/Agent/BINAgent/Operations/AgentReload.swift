@@ -3,8 +3,6 @@ import BINGossip
 import BINNode
 import BINProvisioning
 import BINServices
-import BINWeb
-import BINWire
 import Phrases
 import Scheduling
 

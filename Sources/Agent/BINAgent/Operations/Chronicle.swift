@@ -3,15 +3,12 @@ import BINAnalysis
 import BINCapture
 import BINFailover
 import BINFormats
-import BINGossip
 import BINMember
 import BINMessages
 import BINNode
 import BINQuestions
 import BINServices
 import BINSources
-import BINWeb
-import BINWire
 import LibC
 import ManagementProtocol
 import Scheduling

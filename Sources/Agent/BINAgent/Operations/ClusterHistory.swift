@@ -5,8 +5,6 @@ import BINManagement
 import BINMember
 import BINServices
 import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 
 /// A question about the history of all agents, and their joined answers (AG-28).

@@ -1,11 +1,9 @@
 import BINFormats
-import BINManagement
 import BINServices
 import BINTransport
 import BINWeb
 import BINWire
 import LibC
-import ManagementProtocol
 import NIOHTTP1
 import Scheduling
 

@@ -1,9 +1,6 @@
 import AgentProtocol
 import BINFormats
 import BINServices
-import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 
 /// An operator's request that a server owns its tags without a majority (FO-18).

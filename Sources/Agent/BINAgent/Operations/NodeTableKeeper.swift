@@ -3,7 +3,6 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
-import BINWire
 import ManagementProtocol
 import ServerFacts
 

@@ -4,8 +4,6 @@ import BINFormats
 import BINMember
 import BINProvisioning
 import BINServices
-import BINWeb
-import BINWire
 import Scheduling
 
 /// Runs the command `notify` when a finding begins or ends, and for events. They reach it only as JSON on its standard input.

@@ -3,8 +3,6 @@ import BINCapture
 import BINProvisioning
 import BINServices
 import BINTransport
-import BINWire
-import Scheduling
 import ServiceLifecycle
 
 /// The parts of an agent that serve its operator. They work also without a server.

@@ -2,7 +2,6 @@ import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINServices
-import BINWire
 
 extension [PlannedWork.Order] {
     /// Leaves one finding per cause in a picture, and moves those that these orders cover to its silenced ones.

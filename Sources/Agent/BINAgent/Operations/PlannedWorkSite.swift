@@ -8,9 +8,7 @@ import BINMessages
 import BINNode
 import BINQuestions
 import BINServices
-import BINSources
 import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 import Phrases

@@ -5,8 +5,6 @@ import BINMember
 import BINNode
 import BINServices
 import BINSources
-import BINWeb
-import BINWire
 import LibC
 import Scheduling
 

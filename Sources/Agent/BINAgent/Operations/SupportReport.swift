@@ -3,10 +3,8 @@ import BINAnalysis
 import BINFormats
 import BINGossip
 import BINMember
-import BINMessages
 import BINProvisioning
 import BINServices
-import BINWeb
 import BINWire
 import LibC
 import ManagementProtocol

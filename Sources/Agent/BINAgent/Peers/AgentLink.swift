@@ -4,7 +4,6 @@ import BINMember
 import BINNode
 import BINServices
 import BINTransport
-import BINWeb
 import BINWire
 import Scheduling
 

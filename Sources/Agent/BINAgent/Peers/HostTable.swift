@@ -2,14 +2,11 @@ import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINQuestions
 import BINReplica
 import BINServices
 import BINSources
-import BINWeb
 import BINWire
 import Phrases
-import Scheduling
 
 /// What an agent knows of the other hosts. It does no I/O, and its times are those of a clock that is never set.
 struct HostTable: Sendable {

@@ -1,16 +1,13 @@
 import AgentProtocol
 import BINCluster
-import BINFormats
 import BINManagement
 import BINMember
 import BINMessages
 import BINQuestions
 import BINServices
 import BINSources
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
-import Scheduling
 
 /// Collects the facts of all servers in reach from their agents (GU-16, AG-31).
 struct JoinJudge: Sendable {

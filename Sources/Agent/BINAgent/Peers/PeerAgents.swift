@@ -3,10 +3,8 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINGossip
-import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
 import BINNode
 import BINQuestions
 import BINReplica

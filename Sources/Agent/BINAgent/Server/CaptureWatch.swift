@@ -1,4 +1,3 @@
-import BINCapture
 import BINManagement
 import BINMember
 import BINServices

@@ -3,7 +3,6 @@ import BINAnalysis
 import BINCluster
 import BINManagement
 import BINMember
-import BINQuestions
 import BINReplica
 import BINServices
 import BINSources

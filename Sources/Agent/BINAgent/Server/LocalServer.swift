@@ -1,12 +1,9 @@
 import AgentProtocol
 import BINAnalysis
 import BINCapture
-import BINCluster
 import BINFormats
-import BINHealing
 import BINManagement
 import BINMember
-import BINMessages
 import BINQuestions
 import BINReplica
 import BINServices
@@ -24,8 +21,6 @@ import ServerFacts
 
 /// What an agent knows at first hand, and its answers to the other agents.
 final class LocalServer: SourceObserver {
-    private typealias Kind = ClusterRecord.Kind
-
     let node: Int32
     let console: LiveConsole
     let replica: ServerReplica

@@ -1,7 +1,6 @@
 import AgentProtocol
 import BINCapture
 import BINCluster
-import BINHealing
 import BINManagement
 import BINMember
 import BINMessages

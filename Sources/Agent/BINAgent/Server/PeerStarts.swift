@@ -1,6 +1,4 @@
-import BINManagement
 import BINMember
-import BINMessages
 import BINSources
 import BINTransport
 import BINWire

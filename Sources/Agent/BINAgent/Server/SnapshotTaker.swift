@@ -1,4 +1,3 @@
-import BINAnalysis
 import BINHealing
 import BINManagement
 import BINMember
@@ -8,7 +7,6 @@ import BINReplica
 import BINServices
 import BINSources
 import BINTransport
-import BINWire
 import ManagementProtocol
 import Scheduling
 

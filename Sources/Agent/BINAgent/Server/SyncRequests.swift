@@ -2,7 +2,6 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINSources
-import BINTransport
 import Scheduling
 
 /// The readers other than the healer that wait for a sync of the gateways or of the cache. The ``SnapshotTaker`` serves them.

@@ -1,5 +1,3 @@
-import BINWire
-
 /// Passes queued records through the write gate and the guard, and keeps the accounts of the writes.
 struct RepairWriter: Sendable {
     typealias Kind = RecordVersion.Kind

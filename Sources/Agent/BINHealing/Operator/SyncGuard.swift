@@ -1,5 +1,3 @@
-import BINWire
-
 /// The ``WriteGuard`` for a member without agents. The latest sync of each server answers its questions (HE-25).
 struct SyncGuard: Sendable {
     private typealias Groups = [RecordVersion.Group: [RecordVersion]]

@@ -1,6 +1,3 @@
-import BINMessages
-import BINWire
-
 /// The rules for contacts. A server finds a contact by its URI, with or without its Call-ID, or by URI parameters (UL-32).
 struct ContactPolicy: RecordPolicy {
     var contradiction: Restraint { .mayHaveEnded }

@@ -1,5 +1,4 @@
 import BINReplica
-import BINWire
 
 /// The key of a record as hashes. With 96 bits, a collision is negligible.
 struct RecordID: Hashable, Comparable, Sendable {

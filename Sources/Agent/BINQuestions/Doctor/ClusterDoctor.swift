@@ -1,12 +1,11 @@
-public import BINAnalysis
+package import BINAnalysis
 import BINCapture
 import BINCluster
-public import BINManagement
-public import BINMember
-public import BINMessages
+package import BINManagement
+package import BINMember
+package import BINMessages
 package import BINReplica
 package import BINSources
-import BINWire
 import Scheduling
 
 /// Observes a live cluster: as a member without data, and through the management interfaces of its servers.
@@ -20,21 +19,21 @@ import Scheduling
 /// ```
 ///
 /// The member takes no pings and attracts no routes, but its arrival makes servers sync their dialogs (DL-35).
-public final class ClusterDoctor: Sendable {
-    public struct Configuration: Sendable {
-        public var cluster: Int32
+package final class ClusterDoctor: Sendable {
+    package struct Configuration: Sendable {
+        package var cluster: Int32
         /// The member that observes; nil to use only the management interfaces.
-        public var member: ClusterNode.Configuration?
+        package var member: ClusterNode.Configuration?
         /// The release of all nodes; nil to detect it.
-        public var release: Release?
+        package var release: Release?
         /// The management interfaces of servers, by node id.
-        public var servers: [Int32: ManagementClient] = [:]
+        package var servers: [Int32: ManagementClient] = [:]
         /// Whether ``compareData()`` also reads the data of a cluster with one node, where there is nothing to compare.
-        public var readsSingleNode = false
+        package var readsSingleNode = false
         /// The timeout for reaching the first node.
-        public var timeout: Duration = .seconds(20)
+        package var timeout: Duration = .seconds(20)
 
-        public init(cluster: Int32) { self.cluster = cluster }
+        package init(cluster: Int32) { self.cluster = cluster }
     }
 
     package let source: any ClusterSource
@@ -49,7 +48,7 @@ public final class ClusterDoctor: Sendable {
     private var node: ClusterNode? { source.memberSource?.node }
 
     /// - Throws: see ``BINNode/ClusterNode/init(_:handlers:others:)``.
-    public convenience init(_ configuration: Configuration) throws {
+    package convenience init(_ configuration: Configuration) throws {
         var options = MemberSource.Options()
         (options.release, options.timeout) = (configuration.release, configuration.timeout)
         if !configuration.servers.isEmpty { options.poll = ServerPoll(ServerGroup(), others: configuration.servers) }
@@ -80,10 +79,10 @@ public final class ClusterDoctor: Sendable {
     }
 
     /// The cluster as observed so far.
-    public var cluster: ObservedCluster { evidence.observed }
+    package var cluster: ObservedCluster { evidence.observed }
 
     /// The nodes, links and findings as observed so far.
-    public var picture: ClusterPicture {
+    package var picture: ClusterPicture {
         get async { await picture(of: cluster) }
     }
 
@@ -92,13 +91,13 @@ public final class ClusterDoctor: Sendable {
     }
 
     /// The events of the member; nil without one.
-    public func events() -> AsyncStream<NodeEvent>? { node?.events() }
+    package func events() -> AsyncStream<NodeEvent>? { node?.events() }
 
     /// The servers whose management interface did not answer the latest request, with the reason.
-    public var silent: [Int32: ManagementError] { evidence.state.act { $0.silent } }
+    package var silent: [Int32: ManagementError] { evidence.state.act { $0.silent } }
 
     /// The reason why the member reached no node; nil if it reached one.
-    public var joinFailure: SessionError? { evidence.state.act { $0.joinFailure } }
+    package var joinFailure: SessionError? { evidence.state.act { $0.joinFailure } }
 
     /// What could not be observed, as phrases after "not checked".
     package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
@@ -111,14 +110,14 @@ public final class ClusterDoctor: Sendable {
 
     /// Joins the cluster, observes it while `task` runs, and leaves.
     /// - Throws: ``BINNode/SessionError``, or the error of `task`.
-    public func run<Result: Sendable>(_ task: @escaping @Sendable () async throws -> Result) async throws -> Result {
+    package func run<Result: Sendable>(_ task: @escaping @Sendable () async throws -> Result) async throws -> Result {
         try await source.run(while: task)
     }
 
     /// Observes the cluster for a time, and compares the data of its nodes once. Call this inside ``run(_:)``.
     /// Returns at once if neither a node nor a management interface answers.
     /// - Throws: ``BINNode/SessionError/notReached(_:)`` if no node can be reached, and no management interface is known.
-    public func look(for duration: Duration) async throws {
+    package func look(for duration: Duration) async throws {
         let end = TimePoint.now + duration
         let isReached = try await source.reach {
             Set(self.cluster.findings().filter { $0.isOf(.nodeDown) }.compactMap(\.place.node))
@@ -134,7 +133,7 @@ public final class ClusterDoctor: Sendable {
     }
 
     /// Gets the contacts and dialogs of each node, and compares them.
-    public func compareData() async throws {
+    package func compareData() async throws {
         var (wanted, reasons) = ([ClusterRecord.Kind: [SourceNode]](), [ClusterRecord.Kind: String]())
         for kind in LiveCopies.kinds {
             let donors = donors(of: kind)

@@ -2,9 +2,7 @@ import BINAnalysis
 import BINManagement
 import BINMember
 package import BINMessages
-import BINReplica
 package import BINSources
-import BINWire
 import Scheduling
 
 /// The diagnosis of all clusters that a source shows.

@@ -1,22 +1,7 @@
-public import BINAnalysis
+import BINAnalysis
 import BINCapture
-public import BINManagement
+package import BINManagement
 import ManagementProtocol
-
-extension ManagementClient {
-    /// Asks a server for its links, capabilities, sharing tags and number of contacts.
-    /// - Throws: `ManagementError`, also if the server does not belong to the cluster.
-    public func report(
-        of cluster: Int32, within timeout: Duration = .seconds(5)
-    ) async throws(ManagementError) -> ServerReport {
-        guard let clusters = try await clusters(within: timeout) else { throw .refused(Server.withoutClusterer) }
-        guard var report = ServerReport(of: cluster, in: clusters) else {
-            throw .refused(Server.absence(from: cluster, in: clusters.keys))
-        }
-        report.contacts = try await contactCount(within: timeout)
-        return report
-    }
-}
 
 extension ServerReport {
     /// Returns nil if the server does not list the cluster.

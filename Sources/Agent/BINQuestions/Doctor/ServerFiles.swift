@@ -2,7 +2,6 @@ import BINAnalysis
 import BINCapture
 import BINManagement
 package import BINMessages
-import BINWire
 import LibC
 import ServerFacts
 

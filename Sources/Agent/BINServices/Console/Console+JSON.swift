@@ -2,9 +2,6 @@ import BINAnalysis
 package import BINFormats
 import BINMessages
 import BINReplica
-import BINStore
-import BINWeb
-import BINWire
 import ServerFacts
 
 extension ClusterPicture.Node {

@@ -3,10 +3,8 @@ import BINCapture
 import BINFormats
 package import BINMember
 package import BINMessages
-import BINReplica
 package import BINStore
 import BINTransport
-import BINWeb
 package import BINWire
 import NIOHTTP1
 import NIOPosix

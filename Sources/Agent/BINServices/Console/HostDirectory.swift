@@ -1,6 +1,5 @@
 import BINAnalysis
 import BINNode
-import BINWire
 import LibC
 import NIOCore
 import NIOPosix

@@ -1,7 +1,6 @@
 package import BINAnalysis
 package import BINCapture
 package import BINFormats
-import BINWeb
 
 /// A period in which a live cluster had warnings or critical findings.
 package struct Incident: Sendable {

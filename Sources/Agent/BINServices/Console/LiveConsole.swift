@@ -3,12 +3,9 @@ package import BINCapture
 import BINCluster
 import BINFormats
 import BINMember
-import BINMessages
 import BINNode
 package import BINQuestions
 import BINSources
-import BINWeb
-import BINWire
 import Scheduling
 
 /// The present records of a ``LiveConsole``.

@@ -5,7 +5,6 @@ import BINMessages
 import BINQuestions
 import BINReplica
 import BINSources
-import BINWire
 import Scheduling
 
 /// The records of all nodes of a cluster, for a console without an agent. Their history keeps them.

@@ -5,12 +5,12 @@ import FoundationEssentials
 import NIOHTTP1
 
 /// The reason why a request to etcd failed.
-public enum EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
+package enum EtcdError: Error, Hashable, Sendable, CustomStringConvertible {
     case notReached(String)
     /// An etcd server reported an error, or its response lacks an expected field.
     case refused(String)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .notReached(let reason): "cannot reach any etcd server: \(reason)"
         case .refused(let reason): "etcd says: \(reason)"

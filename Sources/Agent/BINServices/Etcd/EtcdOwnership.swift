@@ -1,9 +1,8 @@
-import BINCluster
-public import BINGossip
-public import BINNode
-public import BINWeb
-public import Logging
-public import ServiceLifecycle
+package import BINGossip
+package import BINNode
+package import BINWeb
+package import Logging
+import ServiceLifecycle
 
 /// Competes for flags whose owner is decided by etcd, for clusters that need strict ownership.
 ///
@@ -12,21 +11,21 @@ public import ServiceLifecycle
 /// Other gossip members see the owner as usual.
 ///
 /// The owner relies on only nine tenths of each lease, so its ownership ends before etcd deletes the key.
-public struct EtcdOwnership: Service {
-    public struct Configuration: Sendable {
+package struct EtcdOwnership: Service {
+    package struct Configuration: Sendable {
         /// The addresses of the etcd servers' HTTP gateways. If one does not answer, the next is tried.
-        public var endpoints: [HTTPCall]
-        public var cluster: Int32
+        package var endpoints: [HTTPCall]
+        package var cluster: Int32
         /// The ID of this node, which is stored as the value of the key.
-        public var node: Int32
-        public var flags: [FlagConfiguration]
+        package var node: Int32
+        package var flags: [FlagConfiguration]
         /// The duration of a lease, in seconds. The minimum that etcd grants is about two seconds.
-        public var timeToLive = 10
+        package var timeToLive = 10
         /// The user of etcd, who needs the right to read and write keys below `opensips-bin/`.
-        public var login: (user: String, password: String)?
-        public var logger = Logger(label: "bin.etcd")
+        package var login: (user: String, password: String)?
+        package var logger = Logger(label: "bin.etcd")
 
-        public init(endpoints: [HTTPCall], cluster: Int32, node: Int32, flags: [FlagConfiguration]) {
+        package init(endpoints: [HTTPCall], cluster: Int32, node: Int32, flags: [FlagConfiguration]) {
             self.endpoints = endpoints
             self.cluster = cluster
             self.node = node
@@ -37,13 +36,13 @@ public struct EtcdOwnership: Service {
     private let member: GossipNode
     private let configuration: Configuration
 
-    public init(_ member: GossipNode, _ configuration: Configuration) {
+    package init(_ member: GossipNode, _ configuration: Configuration) {
         self.member = member
         self.configuration = configuration
     }
 
     /// Competes for the flags until cancellation or graceful shutdown, then gives up the flags of this node.
-    public func run() async {
+    package func run() async {
         await withDiscardingTaskGroup { group in
             for flag in configuration.flags {
                 guard let rank = flag.preferred.firstIndex(of: configuration.node) else { continue }

@@ -2,13 +2,11 @@ import BINCluster
 import BINGossip
 import BINManagement
 import BINMember
-import BINMessages
 import BINNode
 package import BINProvisioning
 import BINTransport
 import BINWire
 import LibC
-import ManagementProtocol
 import Scheduling
 
 extension FailoverService {

@@ -1,5 +1,4 @@
 import BINCluster
-import BINFailover
 import BINGossip
 package import BINManagement
 import BINMessages

@@ -1,9 +1,7 @@
 import BINFailover
 import BINFormats
-import BINManagement
 package import BINMessages
 package import BINProvisioning
-import BINWeb
 import BINWire
 import LibC
 import Scheduling

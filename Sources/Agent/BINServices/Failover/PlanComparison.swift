@@ -1,6 +1,5 @@
 package import BINManagement
 import BINMember
-import BINMessages
 package import BINProvisioning
 import BINWire
 import ManagementProtocol

@@ -1,6 +1,6 @@
 package import BINFailover
 package import BINMessages
-package import BINNode
+import BINNode
 import BINProvisioning
 import Scheduling
 import ServiceLifecycle

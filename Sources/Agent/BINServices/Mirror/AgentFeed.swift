@@ -4,7 +4,6 @@ import BINQuestions
 import BINReplica
 import BINSources
 import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 import OpenSIPSBIN

@@ -2,8 +2,6 @@ import BINFormats
 import BINMirror
 import BINReplica
 import BINStore
-import BINWeb
-import BINWire
 import Phrases
 
 extension EventReport {

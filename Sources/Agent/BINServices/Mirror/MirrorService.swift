@@ -1,5 +1,4 @@
 import BINCluster
-import BINMember
 package import BINMessages
 import BINMirror
 package import BINProvisioning

@@ -1,18 +1,17 @@
 import BINCluster
-public import BINMember
+package import BINMember
 import BINMessages
-public import BINRelay
+package import BINRelay
 import BINReplica
-import BINWire
 import Logging
 import Scheduling
-public import ServiceLifecycle
+import ServiceLifecycle
 
 /// A ``BINRelay/Relay`` with a cluster node: it translates contacts between servers of different releases.
 ///
 /// Run the relay and its ``node`` at the same time, for example in one `ServiceGroup`.
-public final class RelayNode: Service {
-    public let node: ClusterNode
+package final class RelayNode: Service {
+    package let node: ClusterNode
     private let relay: SharedRelay
     private let otherRelays: Set<Int32>
     private let events: AsyncStream<NodeEvent>
@@ -28,7 +27,7 @@ public final class RelayNode: Service {
     ///   - relays: the nodes that are relays, too.
     ///   - detectsReleases: whether to derive the releases of the servers from their packets.
     /// - Throws: see ``ClusterNode/init(_:handlers:others:)``.
-    public init(
+    package init(
         _ configuration: ClusterNode.Configuration, flags: [String]?, relays: Set<Int32> = [],
         detectsReleases: Bool = false
     ) throws {
@@ -60,9 +59,9 @@ public final class RelayNode: Service {
     }
 
     /// Returns a new stream of the events that happen after this call.
-    public func relayEvents() -> AsyncStream<RelayEvent> { hub.stream() }
+    package func relayEvents() -> AsyncStream<RelayEvent> { hub.stream() }
 
-    public var status: RelayStatus { relay.act { $0.status(at: $1) } }
+    package var status: RelayStatus { relay.act { $0.status(at: $1) } }
 
     /// Why the records of the relay may be wrong; nil if they are current.
     package var problem: String? {
@@ -70,7 +69,7 @@ public final class RelayNode: Service {
     }
 
     /// Runs until the task is cancelled or a graceful shutdown begins.
-    public func run() async {
+    package func run() async {
         await node.setSynced(RelayNode.ownCapability, false)
         await updateNodes()
         await withDiscardingTaskGroup { group in

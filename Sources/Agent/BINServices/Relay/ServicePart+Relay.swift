@@ -1,4 +1,3 @@
-package import BINNode
 import BINRelay
 package import BINWeb
 import Scheduling

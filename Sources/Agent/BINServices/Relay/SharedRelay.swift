@@ -4,7 +4,6 @@ import BINMessages
 import BINRelay
 import BINReplica
 import BINTransport
-import BINWire
 import Synchronization
 
 /// A relay that several tasks use.

@@ -1,5 +1,4 @@
 import BINFormats
-import BINWeb
 import Metrics
 import Scheduling
 import ServiceLifecycle

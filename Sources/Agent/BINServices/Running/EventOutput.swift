@@ -1,5 +1,3 @@
-package import BINWeb
-
 /// The place where a service reports what happens.
 package protocol EventOutput: Sendable {
     /// Whether the reader has closed the output. Services then end.

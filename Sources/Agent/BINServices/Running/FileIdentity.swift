@@ -1,4 +1,3 @@
-import BINManagement
 import LibC
 import Scheduling
 

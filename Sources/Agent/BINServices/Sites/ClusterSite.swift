@@ -1,7 +1,7 @@
 import BINCluster
 import BINFormats
-public import BINNode
-public import BINWeb
+package import BINNode
+package import BINWeb
 import NIOHTTP1
 
 /// The HTTP API of a cluster member.
@@ -11,13 +11,13 @@ import NIOHTTP1
 /// | `GET /nodes` | an object with the other nodes and their links, and with the capabilities and tags of this node |
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
 /// | `GET /healthz` | status 200 if `problem` returns nil, otherwise 503 |
-public struct ClusterSite: Sendable {
+package struct ClusterSite: Sendable {
     private let node: ClusterNode?
     private let metrics: PrometheusRegistry
     private let problem: @Sendable () async -> String?
 
     /// - Parameter problem: returns the current problem of the program for `/healthz`; nil if it works.
-    public init(
+    package init(
         _ node: ClusterNode, metrics: PrometheusRegistry, problem: @escaping @Sendable () async -> String? = { nil }
     ) {
         self.init(of: node, metrics: metrics, problem: problem)
@@ -33,7 +33,7 @@ public struct ClusterSite: Sendable {
     package static let routes = [HTTPRoute(.GET, "/nodes", needs: .status), .metrics, .health]
 
     /// Answers a request. Unknown paths get status 404.
-    @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+    @Sendable package func respond(_ request: HTTPRequest) async -> HTTPResponse {
         if let refusal = await Self.routes.refusal(of: request) { return refusal }
         switch request.path {
         case "/nodes":

@@ -1,6 +1,5 @@
 import BINFormats
 import BINGossip
-import BINMessages
 import BINNode
 import BINWeb
 import ManagementProtocol

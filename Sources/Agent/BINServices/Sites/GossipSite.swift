@@ -1,9 +1,8 @@
-import BINCluster
 import BINFormats
-public import BINGossip
+package import BINGossip
 import BINMessages
-public import BINNode
-public import BINWeb
+package import BINNode
+package import BINWeb
 import BINWire
 import NIOCore
 import NIOHTTP1
@@ -22,14 +21,14 @@ import Scheduling
 /// | `GET /healthz` | status 200 if the node has the state of the cluster or is its first member, otherwise 503 |
 ///
 /// `?node=N`, `?site=NAME` and `?group=NAME` limit `/members`, `/state` and `GET /state/KEY` to some members.
-public struct GossipSite: Sendable {
+package struct GossipSite: Sendable {
     let node: GossipNode
     private let configuration: GossipConfiguration
     private let metrics: PrometheusRegistry?
     /// Whether a change of a key also ends the values of other nodes, and leaves the keys of agents and failover alone.
     package var replaces = false
 
-    public init(_ node: GossipNode, _ configuration: GossipConfiguration, metrics: PrometheusRegistry? = nil) {
+    package init(_ node: GossipNode, _ configuration: GossipConfiguration, metrics: PrometheusRegistry? = nil) {
         self.node = node
         self.configuration = configuration
         self.metrics = metrics
@@ -55,7 +54,7 @@ public struct GossipSite: Sendable {
     ]
 
     /// Answers a request. Unknown paths get status 404.
-    @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+    @Sendable package func respond(_ request: HTTPRequest) async -> HTTPResponse {
         if let refusal = await Self.routes.refusal(of: request) { return refusal }
         let wanted = request.value("node")
         guard wanted == nil || wanted.flatMap({ Int32($0) }) != nil else {

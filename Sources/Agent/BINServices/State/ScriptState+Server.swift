@@ -1,10 +1,8 @@
 import BINGossip
 import BINManagement
 import BINMember
-import BINMessages
 import BINNode
 import BINProvisioning
-import BINWeb
 import BINWire
 import ManagementProtocol
 import Scheduling

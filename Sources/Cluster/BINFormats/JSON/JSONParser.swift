@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 package struct JSONError: Error, CustomStringConvertible {
     package var offset: Int

@@ -1,4 +1,3 @@
-import BINWire
 import Phrases
 
 /// A JSON value that knows where it is in its file, so that errors can point to it.

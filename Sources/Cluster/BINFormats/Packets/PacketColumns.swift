@@ -1,5 +1,4 @@
 package import BINCapture
-import BINWire
 
 /// Lays out packets in aligned columns that fit the width of a terminal.
 package struct PacketColumns {

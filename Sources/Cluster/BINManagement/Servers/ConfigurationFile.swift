@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 import BINWire
 package import LibC
 import ManagementProtocol

@@ -1,7 +1,6 @@
 import BINMessages
 package import BINReplica
 package import BINWire
-import ManagementProtocol
 import Phrases
 
 extension RecordLister {

@@ -1,5 +1,4 @@
 package import BINFormats
-import BINMessages
 import BINWire
 package import ManagementProtocol
 import Scheduling

@@ -1,5 +1,4 @@
 package import BINFormats
-import BINMessages
 import ManagementProtocol
 package import ServerFacts
 

@@ -1,6 +1,5 @@
 package import BINMessages
 package import BINReplica
-import BINWire
 package import ManagementProtocol
 import Phrases
 

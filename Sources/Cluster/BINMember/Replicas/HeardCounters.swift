@@ -1,14 +1,14 @@
-public import BINReplica
+package import BINReplica
 
 /// The counters that other nodes broadcast during a session.
-public struct HeardCounters: Sendable {
+package struct HeardCounters: Sendable {
     /// A replica with the counters, as they were at the end of the session.
-    public var replica: Replica
-    public var packets: Int
+    package var replica: Replica
+    package var packets: Int
     /// The number of packets that do not have the format of the cluster's release.
-    public var unreadable: Int
+    package var unreadable: Int
     /// The reason why the first unreadable packet could not be read.
-    public var reason: ReplicaChange.Reason?
+    package var reason: ReplicaChange.Reason?
 
     package init(replica: Replica, packets: Int, unreadable: Int) {
         (self.replica, self.packets, self.unreadable) = (replica, packets, unreadable)
@@ -17,7 +17,7 @@ public struct HeardCounters: Sendable {
 
 extension ReplicaConfiguration {
     /// Sets how long broadcast counters stay valid (`replicate_profiles_expire` and `repl_timer_expire` in OpenSIPS).
-    public mutating func expireCounters(after seconds: UInt64) {
+    package mutating func expireCounters(after seconds: UInt64) {
         profileLimits.expiry = seconds * 1000
         pipeParameters.peerExpiry = seconds * 1000
     }

@@ -1,25 +1,25 @@
 import BINCluster
-public import BINMessages
+package import BINMessages
 import BINReplica
 import BINWire
 
 /// The result of ``LiveReplica/restore(_:over:)``.
-public struct RestoredContacts: Sendable {
+package struct RestoredContacts: Sendable {
     /// The number of contacts that the replica lacked.
-    public var count = 0
+    package var count = 0
     /// The number of missing contacts that the replica's release cannot replicate.
-    public var refused = 0
+    package var refused = 0
     /// The number of nodes that confirmed all packets.
-    public var nodes = 0
+    package var nodes = 0
     /// The nodes that did not confirm all packets, each with the reason.
-    public var failures: [Int32: NodeError] = [:]
+    package var failures: [Int32: NodeError] = [:]
 }
 
 extension LiveReplica {
     /// Restores contacts that a cluster has lost: adds them to the replica, and sends them to all other nodes.
     ///
     /// Waits for nodes that are not reachable yet, for at most ``ClusterNode/Configuration/confirmationTimeout``.
-    public func restore(_ contacts: [Contact], over node: ClusterNode) async -> RestoredContacts {
+    package func restore(_ contacts: [Contact], over node: ClusterNode) async -> RestoredContacts {
         let cluster = await node.snapshot
         let missing = snapshot().contacts.missing(contacts).map(ClusterRecord.contact)
         guard !missing.isEmpty else { return RestoredContacts() }

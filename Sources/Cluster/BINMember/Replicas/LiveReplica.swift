@@ -4,7 +4,7 @@ package import BINReplica
 import BINTransport
 package import BINWire
 import Scheduling
-package import ServiceLifecycle
+import ServiceLifecycle
 import Synchronization
 
 /// The data of a stand-in for a server, which a ``ClusterNode`` keeps up to date. It also serves syncs to other nodes.

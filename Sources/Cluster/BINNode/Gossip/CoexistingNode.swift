@@ -2,23 +2,22 @@ import BINCluster
 import BINGossip
 import BINMessages
 import BINTransport
-import BINWire
 import Scheduling
-public import ServiceLifecycle
+import ServiceLifecycle
 
 /// A member of both an OpenSIPS cluster and the gossip, at the same address (Spec/extensions/gossip.md, coexistence).
 ///
 /// The node exchanges gossip only with nodes that announce the capability `ext-gossip`. Other nodes, such as OpenSIPS
 /// servers, appear in the gossip as ``GossipObservation``s.
-public struct CoexistingNode: Service {
-    public let cluster: ClusterNode
-    public let gossip: GossipNode
+package struct CoexistingNode: Service {
+    package let cluster: ClusterNode
+    package let gossip: GossipNode
 
     /// Creates both members, with the cluster ID, node ID and URL of `cluster`. For the handlers, see
     /// ``ClusterNode/init(_:handlers:others:)``.
     /// - Parameter gossip: the configuration for the gossip. It needs no neighbours, because the cluster provides them.
     /// - Throws: the errors of ``ClusterNode`` and ``GossipNode``.
-    public init(
+    package init(
         cluster: ClusterNode.Configuration, gossip: GossipNode.Configuration,
         handlers: [any CapabilityHandler] = [], others: (any CapabilityHandler)? = nil
     ) throws {
@@ -37,13 +36,13 @@ public struct CoexistingNode: Service {
 
     /// Runs both members until the task is cancelled or a graceful shutdown begins.
     /// - Throws: an error if the node cannot listen.
-    public func run() async throws {
+    package func run() async throws {
         try await race([{ @Sendable in try await cluster.run() }, { @Sendable in try await runBeside() }])
     }
 
     /// Runs only the gossip member. The caller must run ``cluster``.
     /// - Throws: an error if the node cannot listen.
-    public func runBeside() async throws {
+    package func runBeside() async throws {
         async let _: Void = { while (try? await Task.wait(for: .seconds(2))) != nil { await observe() } }()
         try await gossip.run()
     }

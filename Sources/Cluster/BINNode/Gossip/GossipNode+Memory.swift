@@ -1,7 +1,5 @@
 import BINGossip
-import BINMessages
 import BINTransport
-import BINWire
 import Logging
 import NIOPosix
 import Scheduling

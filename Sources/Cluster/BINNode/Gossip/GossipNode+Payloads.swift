@@ -1,6 +1,5 @@
 import BINGossip
 import BINMember
-import BINMessages
 package import BINTransport
 package import BINWire
 

@@ -1,8 +1,7 @@
 public import BINGossip
 public import BINMessages
-public import BINWire
+package import BINWire
 import Logging
-import Scheduling
 
 extension GossipNode {
     // MARK: Members
@@ -11,19 +10,19 @@ extension GossipNode {
     public var members: [GossipMember.Info] { member.members(at: clock.now).sorted { $0.node < $1.node } }
 
     /// Returns the state of a member, as far as this node knows it; nil if the member is unknown.
-    public func info(of node: Int32) -> GossipMember.Info? { member.info(of: node, at: clock.now) }
+    package func info(of node: Int32) -> GossipMember.Info? { member.info(of: node, at: clock.now) }
 
     /// Whether this node has received the shared state of the cluster since it started.
     public var hasJoined: Bool { member.hasJoined }
 
     /// Whether this node has the state of the cluster, or is its first member.
-    public var isReady: Bool { member.isReady(at: clock.now) }
+    package var isReady: Bool { member.isReady(at: clock.now) }
 
     /// The generation of this node: a number that rises with each restart.
-    public var generation: Int32 { member.generation }
+    package var generation: Int32 { member.generation }
 
     /// Contacts a node repeatedly until it is a member. Use this for nodes that were discovered without gossip.
-    public func suggest(_ node: Int32, at url: BINEndpoint) { member.suggest(node, at: url) }
+    package func suggest(_ node: Int32, at url: BINEndpoint) { member.suggest(node, at: url) }
 
     /// Announces whether nodes without gossip are reachable, as `up URL` or `down URL`. Replaces earlier announcements.
     func observe(_ nodes: [Int32: String]) {
@@ -104,7 +103,7 @@ extension GossipNode {
     }
 
     /// Returns the members to which packets of a capability are sent.
-    public func recipients(of capability: WireName, _ groups: ReplicationGroups) -> [Int32] {
+    package func recipients(of capability: WireName, _ groups: ReplicationGroups) -> [Int32] {
         member.recipients(of: capability, groups)
     }
 
@@ -133,7 +132,7 @@ extension GossipNode {
     public func isCandidate(for flag: WireName) -> Bool { member.isCandidate(for: flag) }
 
     /// Returns the best candidate for a flag among the nodes that are preferred to this one; nil without a candidate.
-    public func betterCandidate(for flag: WireName) -> Int32? { member.betterCandidate(for: flag) }
+    package func betterCandidate(for flag: WireName) -> Int32? { member.betterCandidate(for: flag) }
 
     /// Gives up a flag with the policy `quorum`, or one whose owner is chosen outside the gossip.
     /// - Parameter successor: the node that should take the flag; nil for the most preferred candidate.
@@ -148,14 +147,14 @@ extension GossipNode {
     package func remainingLease(on flag: WireName) -> Duration? { member.remainingLease(on: flag, at: clock.now) }
 
     /// Whether this node votes on all flags for which it is a voter.
-    public var votes: Bool { member.votesOnAll }
+    package var votes: Bool { member.votesOnAll }
 
     /// Call this when this node gains, renews or loses a flag whose owner is chosen outside the gossip, such as by etcd
     /// (``BINGossip/FlagConfiguration/isExternal``).
     /// - Parameters:
     ///   - fence: the fencing number of the ownership; nil if this node does not own the flag.
     ///   - duration: how long the ownership lasts, counted from `start`.
-    public func setExternal(
+    package func setExternal(
         _ flag: WireName, fence: UInt64?, for duration: Duration = .zero, from start: ContinuousClock.Instant = .now
     ) {
         act { member, now in

@@ -34,8 +34,8 @@ public actor GossipNode: Service, MemberNode {
         public var limits = TransportLimits()
         /// The maximum number of TCP connections that the node opens. Packets that would need another one are dropped.
         public var streams = 256
-        /// Whether a ``ClusterNode`` accepts the TCP connections and passes on the gossip packets (``CoexistingNode``).
-        public var sharesListener = false
+        /// Whether a ``ClusterNode`` accepts the TCP connections and passes on the gossip packets (`CoexistingNode`).
+        package var sharesListener = false
         /// Whether the node tells other members when it shuts down. Otherwise they treat the shutdown like a crash.
         public var leavesAtEnd = true
         /// Whether hosts without a key or certificate may take part. If false, a node without keys and TLS may listen

@@ -1,15 +1,15 @@
-public import BINGossip
+package import BINGossip
 
 /// The state of a node without gossip, such as an OpenSIPS server, as the gossip members see it.
 ///
 /// Each member announces it in its shared state: for node 3 under the key `observed/3`, as `up URL` or `down URL`.
-public struct GossipObservation: Hashable, Sendable {
-    public var node: Int32
+package struct GossipObservation: Hashable, Sendable {
+    package var node: Int32
     /// Whether at least one member can reach the node.
-    public var isUp: Bool
-    public var url: String
+    package var isUp: Bool
+    package var url: String
     /// The members that announced the state of the node.
-    public var observers: [Int32]
+    package var observers: [Int32]
 
     /// The prefix of the state keys that hold observations.
     static let prefix = Array("observed/".utf8)
@@ -17,7 +17,7 @@ public struct GossipObservation: Hashable, Sendable {
     static func key(_ node: Int32) -> [UInt8] { prefix + Array("\(node)".utf8) }
 
     /// Returns one observation per node, sorted by node ID. It combines what all alive or suspected members announced.
-    public static func all(in members: [GossipMember.Info]) -> [GossipObservation] {
+    package static func all(in members: [GossipMember.Info]) -> [GossipObservation] {
         var observations: [Int32: GossipObservation] = [:]
         for member in members where member.status == .alive || member.status == .suspected {
             for (key, value) in member.state where key.starts(with: prefix) {

@@ -1,5 +1,3 @@
-import BINWire
-
 extension ContactStore {
     /// The hashes of all contacts. Without ``ReplicaConfiguration/keepsHashes``, this reads all contacts.
     package var hashes: RecordHashes {

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// The numeric fields of a contact.
 struct ContactNumbers {

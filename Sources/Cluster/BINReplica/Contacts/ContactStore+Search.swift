@@ -1,5 +1,3 @@
-package import BINWire
-
 extension ContactStore {
     /// An address of record in a list that is read in pages.
     package struct ListedAoR: Sendable {

@@ -5,7 +5,7 @@ import BINWire
 ///
 /// A copy is a cheap snapshot that another task can read: copies share memory until one of them changes it.
 public struct ContactStore: Sendable {
-    public internal(set) var rules: ContactRules
+    package internal(set) var rules: ContactRules
     var isSender = false
     public let limits: ContactLimits
 
@@ -51,7 +51,7 @@ public struct ContactStore: Sendable {
 
     /// The number of contacts, including expired ones that are not removed yet.
     public internal(set) var count = 0
-    /// The number of tombstones, which strict mode (``ContactRules/isStrict``) keeps for deleted contacts.
+    /// The number of tombstones, which strict mode (`ContactRules.isStrict`) keeps for deleted contacts.
     public internal(set) var tombstoneCount = 0
 
     /// The number of hash slots for record labels. 512 is the default of OpenSIPS.
@@ -74,10 +74,10 @@ public struct ContactStore: Sendable {
     }
 
     /// The number of addresses of record, including those without contacts.
-    public var aorCount: Int { aors.count }
+    package var aorCount: Int { aors.count }
 
     /// The memory of records and indexes, in bytes.
-    public var reservedBytes: Int {
+    package var reservedBytes: Int {
         arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes + (keptHashes?.bytes ?? 0)
             + (keptPositions?.bytes ?? 0) + sharedTexts.bytes
     }
@@ -102,14 +102,14 @@ public struct ContactStore: Sendable {
 
     /// Returns a contact without copying it, or nil if it was deleted.
     @_lifetime(borrow self)
-    public func contact(_ handle: ContactHandle) -> ContactView? {
+    package func contact(_ handle: ContactHandle) -> ContactView? {
         guard arena.contains(handle.place) else { return nil }
         return ContactView(arena.bytes(at: handle.place), serial: handle.serial, shared: sharedTexts.blocks)
     }
 
     /// Returns an address of record without copying it, or nil if it was deleted.
     @_lifetime(borrow self)
-    public func aor(_ handle: AoRHandle) -> AoRView? {
+    package func aor(_ handle: AoRHandle) -> AoRView? {
         guard arena.contains(handle.place) else { return nil }
         return AoRView(arena.bytes(at: handle.place), serial: handle.serial)
     }
@@ -127,7 +127,7 @@ public struct ContactStore: Sendable {
     }
 
     /// Returns the contact table to which an address of record belongs.
-    public func domain(of aor: AoRHandle) -> String? {
+    package func domain(of aor: AoRHandle) -> String? {
         guard let view = self.aor(aor), Int(view.domain) < domains.count else { return nil }
         return String(decoding: domains[Int(view.domain)], as: UTF8.self)
     }

@@ -2,7 +2,7 @@ import BINMessages
 import BINWire
 
 /// A contact in a ``ContactStore``. Its texts are read in place, not copied.
-public struct ContactView: ~Escapable {
+package struct ContactView: ~Escapable {
     /// The contact's record, and everything after it in the same chunk of the ``RecordArena``.
     private let record: RawSpan
     /// The ``SharedTexts/blocks`` of the store.
@@ -53,51 +53,51 @@ public struct ContactView: ~Escapable {
     var serial: UInt64 { record.uint64(uncheckedAt: ContactField.serial) }
     var marks: ContactMarks { ContactMarks(rawValue: record.uint16(uncheckedAt: ContactField.marks)) }
 
-    public var uri: RawSpan { @_lifetime(copy self) get { text(.uri) } }
-    public var callID: RawSpan { @_lifetime(copy self) get { text(.callID) } }
-    public var userAgent: RawSpan { @_lifetime(copy self) get { text(.userAgent) } }
+    package var uri: RawSpan { @_lifetime(copy self) get { text(.uri) } }
+    package var callID: RawSpan { @_lifetime(copy self) get { text(.callID) } }
+    package var userAgent: RawSpan { @_lifetime(copy self) get { text(.userAgent) } }
     /// The value of the Path header field in the registration.
-    public var path: RawSpan { @_lifetime(copy self) get { text(.path) } }
-    public var attributes: RawSpan { @_lifetime(copy self) get { text(.attributes) } }
+    package var path: RawSpan { @_lifetime(copy self) get { text(.path) } }
+    package var attributes: RawSpan { @_lifetime(copy self) get { text(.attributes) } }
     /// The real source of the REGISTER request, such as `sip:192.0.2.1:4000`; may be empty.
-    public var received: RawSpan { @_lifetime(copy self) get { text(.received) } }
+    package var received: RawSpan { @_lifetime(copy self) get { text(.received) } }
     /// The value of the contact parameter `+sip.instance`.
-    public var instance: RawSpan { @_lifetime(copy self) get { text(.instance) } }
+    package var instance: RawSpan { @_lifetime(copy self) get { text(.instance) } }
     /// The socket that received the registration.
-    public var socket: RawSpan { @_lifetime(copy self) get { text(.socket) } }
+    package var socket: RawSpan { @_lifetime(copy self) get { text(.socket) } }
     /// The names of the branch flags, separated by spaces. Only 3.6 and later send them.
-    public var branchFlagNames: RawSpan { @_lifetime(copy self) get { text(.branchFlagNames) } }
+    package var branchFlagNames: RawSpan { @_lifetime(copy self) get { text(.branchFlagNames) } }
     /// The key/values of the contact as a JSON object; may be empty.
-    public var keyValues: RawSpan { @_lifetime(copy self) get { text(.keyValues) } }
+    package var keyValues: RawSpan { @_lifetime(copy self) get { text(.keyValues) } }
     /// The contact id (Spec/usrloc.md). With ``ContactRules/isStrict``, it is 0 if the sender's release has no ids.
-    public var contactID: UInt64 { record.uint64(uncheckedAt: ContactField.contactID) }
+    package var contactID: UInt64 { record.uint64(uncheckedAt: ContactField.contactID) }
     /// The time of expiry in seconds since 1970; 0 for never.
-    public var expires: UInt64 { record.uint64(uncheckedAt: ContactField.expires) }
+    package var expires: UInt64 { record.uint64(uncheckedAt: ContactField.expires) }
     /// The time of the last change in seconds since 1970.
-    public var lastModified: UInt64 { record.uint64(uncheckedAt: ContactField.lastModified) }
-    public var cseq: Int32 { integer(ContactField.cseq) }
+    package var lastModified: UInt64 { record.uint64(uncheckedAt: ContactField.lastModified) }
+    package var cseq: Int32 { integer(ContactField.cseq) }
     /// The flags of the contact as bits (Spec/usrloc.md, flags).
-    public var flags: Int32 { integer(ContactField.flags) }
+    package var flags: Int32 { integer(ContactField.flags) }
     /// The branch flags as bits. Only releases up to 3.5 send them.
-    public var branchFlags: Int32 { integer(ContactField.branchFlags) }
+    package var branchFlags: Int32 { integer(ContactField.branchFlags) }
     /// The SIP methods that the contact accepts, as bits.
-    public var methods: Int32 { integer(ContactField.methods) }
+    package var methods: Int32 { integer(ContactField.methods) }
     /// The preference `q` multiplied by 1000; -1 if unspecified.
-    public var q: Int32 { integer(ContactField.q) }
+    package var q: Int32 { integer(ContactField.q) }
     /// The id of the node that sent the last change of the contact.
-    public var sender: Int32 { integer(ContactField.sender) }
+    package var sender: Int32 { integer(ContactField.sender) }
     /// Returns whether the contact is registered at `now`, in seconds since 1970.
-    public func isValid(at now: UInt64) -> Bool { marks.contains(.live) && (expires == 0 || expires > now) }
+    package func isValid(at now: UInt64) -> Bool { marks.contains(.live) && (expires == 0 || expires > now) }
 
     /// The sharing tag of the contact, from its key/value `_st` (UL-10).
-    public var sharingTag: String? {
+    package var sharingTag: String? {
         guard !keyValues.isEmpty, case .string(let tag)? = KeyValues(received: keyValues)["_st"] else { return nil }
         return tag
     }
 }
 
 /// An address of record in a ``ContactStore``. Its texts are read in place, not copied.
-public struct AoRView: ~Escapable {
+package struct AoRView: ~Escapable {
     private let record: RawSpan
 
     /// Creates a view of the AoR with this serial number. Returns nil if `record` was reused for another AoR.
@@ -119,11 +119,11 @@ public struct AoRView: ~Escapable {
     private var isEmpty: Bool { record.uint16(uncheckedAt: AoRField.contactCount) == 0 }
     var firstContact: UInt32 { isEmpty ? 0 : record.uint32(uncheckedAt: AoRField.firstContact) }
 
-    public var name: RawSpan {
+    package var name: RawSpan {
         @_lifetime(copy self) get { record.extracting(AoRField.texts..<(AoRField.texts + nameLength)) }
     }
     /// The key/values of the address of record as a JSON object; may be empty.
-    public var keyValues: RawSpan {
+    package var keyValues: RawSpan {
         @_lifetime(copy self)
         get {
             let start = AoRField.texts + nameLength
@@ -131,11 +131,9 @@ public struct AoRView: ~Escapable {
         }
     }
     /// The record label: the number of the address of record in its hash slot (Spec/usrloc.md, contact id).
-    public var label: UInt32 { record.uint32(uncheckedAt: AoRField.label) }
+    package var label: UInt32 { record.uint32(uncheckedAt: AoRField.label) }
     /// The number that the next new contact gets in its id (Spec/usrloc.md, contact id).
-    public var nextContactLabel: UInt16 { record.uint16(uncheckedAt: AoRField.nextContactLabel) }
+    package var nextContactLabel: UInt16 { record.uint16(uncheckedAt: AoRField.nextContactLabel) }
     /// The hash of the address of record, as the protocol defines it (UL-9).
-    public var hash: UInt32 { record.uint32(uncheckedAt: AoRField.hash) }
-    /// The number of contacts, including expired ones that are not removed yet.
-    public var contactCount: Int { isEmpty ? 0 : Int(record.uint32(uncheckedAt: AoRField.liveCount)) }
+    package var hash: UInt32 { record.uint32(uncheckedAt: AoRField.hash) }
 }

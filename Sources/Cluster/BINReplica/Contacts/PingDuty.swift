@@ -1,5 +1,5 @@
 /// The rule by which a node selects the contacts that it pings (Spec/usrloc.md, ping work).
-public enum PingDuty: Hashable, Sendable {
+package enum PingDuty: Hashable, Sendable {
     /// Every node pings every contact. This is the rule up to 2.3, and later without shared pinging (UL-40).
     case everyContact
     /// A node pings the contacts of each AoR whose hash modulo `count` equals the `index` of the node (UL-41).
@@ -9,7 +9,7 @@ public enum PingDuty: Hashable, Sendable {
 
     /// Returns the duty of `node` if it shares the pings with other nodes.
     /// - Parameter others: the other reachable nodes on which the capability `usrloc-contact-repl` has the state OK.
-    public static func cooperation(of node: Int32, with others: some Sequence<Int32>) -> PingDuty {
+    package static func cooperation(of node: Int32, with others: some Sequence<Int32>) -> PingDuty {
         var index: UInt32 = 0
         var count: UInt32 = 1
         for other in Set(others) where other != node {
@@ -23,7 +23,7 @@ public enum PingDuty: Hashable, Sendable {
     /// - Parameters:
     ///   - hash: the hash of its address of record.
     ///   - tag: returns its sharing tag. Called only if the duty depends on tags.
-    public func includes(hash: UInt32, tag: () -> String?) -> Bool {
+    package func includes(hash: UInt32, tag: () -> String?) -> Bool {
         switch self {
         case .everyContact: true
         case .cooperation(let index, let count): count == 0 || hash % count == index
@@ -34,7 +34,7 @@ public enum PingDuty: Hashable, Sendable {
 
 extension ContactStore {
     /// Returns whether a node with `duty` pings a contact; false if the contact was deleted.
-    public func isPinged(_ contact: ContactHandle, by duty: PingDuty) -> Bool {
+    package func isPinged(_ contact: ContactHandle, by duty: PingDuty) -> Bool {
         guard let aor = addressOfRecord(of: contact), let hash = self.aor(aor)?.hash else { return false }
         return duty.includes(hash: hash) { self.contact(contact)?.sharingTag }
     }

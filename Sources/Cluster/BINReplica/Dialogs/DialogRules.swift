@@ -1,9 +1,9 @@
-public import BINMessages
+package import BINMessages
 
 /// The rules by which a release applies received dialogs (Spec/dialog.md, receiver rules).
-public struct DialogRules: Hashable, Sendable {
+package struct DialogRules: Hashable, Sendable {
     /// The way in which a receiver finds the dialog of a packet (DL-18).
-    public enum LookUp: Hashable, Sendable {
+    package enum LookUp: Hashable, Sendable {
         /// Releases 2.1–2.3 compare the Call-ID and both tags, in either order.
         case tagsInEitherOrder
         /// Releases 2.4–3.1.5 and 3.2.0–3.2.2 compare the Call-ID and both tags, in the given order.
@@ -12,20 +12,20 @@ public struct DialogRules: Hashable, Sendable {
         case id
     }
 
-    public var lookUp: LookUp
+    package var lookUp: LookUp
     /// Whether updates of an ended dialog are ignored, as in 2.4.7+, 3.0.1 and later (DL-21).
-    public var ignoresUpdatesOfEnded: Bool
+    package var ignoresUpdatesOfEnded: Bool
     /// Whether updates replace contacts and SDPs, as in 2.4.9+, 3.0.4 and later (DL-21).
-    public var updatesSessions: Bool
+    package var updatesSessions: Bool
     /// Whether updates replace the advertised contacts, as in 3.0.4+ and 3.1.0–3.1.1 (DL-21).
-    public var updatesAdvertisedContacts: Bool
+    package var updatesAdvertisedContacts: Bool
     /// Whether the end of a sync deletes dialogs that the sync did not confirm, as in 3.2 and later (DL-25).
-    public var dropsUnsynced: Bool
+    package var dropsUnsynced: Bool
     /// The number of hash buckets: a power of two, and the same on all nodes (DL-4).
-    public var buckets: UInt32
+    package var buckets: UInt32
 
     /// Creates the rules of a release. If `buckets` is not a power of two, the default of 4096 is used.
-    public init(_ release: Release, buckets: UInt32 = 4096) {
+    package init(_ release: Release, buckets: UInt32 = 4096) {
         let isPatched = release.isFrom((3, 3, 0), backports: (3, 1, 6), (3, 2, 3))
         lookUp = release < Release(2, 4, 0) ? .tagsInEitherOrder : isPatched ? .id : .tags
         ignoresUpdatesOfEnded =

@@ -4,7 +4,7 @@ import HeapModule
 
 /// The replicated dialogs (Spec/dialog.md). A copy of the store is a snapshot that another task can read.
 public struct DialogStore: Sendable {
-    public let rules: DialogRules
+    package let rules: DialogRules
     public let limits: DialogLimits
     let sockets: NodeSockets
     /// See ``ReplicaConfiguration/keepsDialogTwins``.
@@ -50,14 +50,14 @@ public struct DialogStore: Sendable {
     public var handles: [DialogHandle] { dialogs.keys.sorted().map { DialogHandle(serial: $0) } }
 
     /// Returns the number of dialogs in a profile, or only those with `value`. `profile` has no suffix `/b` or `/s`.
-    public func callCount(profile: String, value: String? = nil) -> Int {
+    package func callCount(profile: String, value: String? = nil) -> Int {
         linkCounts.reduce(0) { sum, link in
             link.key.profile == profile && (value == nil || link.key.value == value) ? sum + link.value : sum
         }
     }
 
     /// Returns the number of dialogs per value of a profile.
-    public func callCounts(profile: String) -> [String: Int] {
+    package func callCounts(profile: String) -> [String: Int] {
         var counts: [String: Int] = [:]
         for (link, count) in linkCounts where link.profile == profile { counts[link.value, default: 0] += count }
         return counts

@@ -1,5 +1,3 @@
-import BINWire
-
 /// Recognises the copies of a change in captured traffic: a node sends one to each of its peers.
 package struct BroadcastCopies: Sendable {
     /// The receivers of each recent change, by the hash of its bytes. Each has the bit of its position in ``receivers``.

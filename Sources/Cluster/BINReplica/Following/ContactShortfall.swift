@@ -1,4 +1,3 @@
-import BINWire
 import Phrases
 
 /// Notices that a server lacks contacts which its traffic has shown, as when its memory is full. It does no I/O.

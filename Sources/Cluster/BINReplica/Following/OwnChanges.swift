@@ -1,5 +1,3 @@
-import BINWire
-
 /// Finds the changes of a server that its loopback member has got, but its traffic has not shown. It does no I/O and reads no clock.
 ///
 /// The traffic has the order in which the server has seen its own changes and those of its peers, so it comes first.

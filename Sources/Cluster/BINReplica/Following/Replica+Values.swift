@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // A copy of another copy, such as that of an agent, gets its changes as values instead of packets.
 

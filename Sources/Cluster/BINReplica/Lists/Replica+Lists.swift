@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 extension Replica {
     /// Returns a listed record with the fields of its stored copy that lists do not show.

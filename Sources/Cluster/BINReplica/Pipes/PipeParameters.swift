@@ -3,23 +3,23 @@ import BINMessages
 /// The rate-limit parameters, which must be the same on all nodes (Spec/ratelimit.md). Times are in milliseconds.
 public struct PipeParameters: Hashable, Sendable {
     /// The length of a counting interval (parameter `timer_interval`).
-    public var interval: UInt64 = 10_000
+    package var interval: UInt64 = 10_000
     /// Whether limits apply per interval instead of per second (parameter `limit_per_interval`).
-    public var limitPerInterval = false
+    package var limitPerInterval = false
     /// The length of the sliding window (parameter `window_size`).
-    public var windowSize: UInt64 = 10_000
+    package var windowSize: UInt64 = 10_000
     /// The length of a slot in the sliding window (parameter `slot_period`).
-    public var slotPeriod: UInt64 = 200
+    package var slotPeriod: UInt64 = 200
     /// How long the count of a peer is valid (parameter `repl_timer_expire`).
-    public var peerExpiry: UInt64 = 10_000
+    package var peerExpiry: UInt64 = 10_000
     /// How long the count of another cluster is valid (parameter `bridge_repl_timer_expire`).
-    public var bridgeExpiry: UInt64 = 20_000
+    package var bridgeExpiry: UInt64 = 20_000
     /// How long an unused pipe is kept (parameter `expire_time`).
-    public var pipeExpiry: UInt64 = 3_600_000
+    package var pipeExpiry: UInt64 = 3_600_000
     /// Whether the counts of other clusters are used (parameter `bridge_replication`).
-    public var usesBridges = true
+    package var usesBridges = true
     /// The maximum number of pipes.
-    public var pipeLimit = 100_000
+    package var pipeLimit = 100_000
 
     public init() {}
 
@@ -32,13 +32,13 @@ public struct PipeParameters: Hashable, Sendable {
 }
 
 /// The measured load of this node, which the algorithms FEEDBACK and NETWORK use.
-public struct LocalLoad: Hashable, Sendable {
+package struct LocalLoad: Hashable, Sendable {
     /// Algorithm FEEDBACK: the percentage of calls to drop.
-    public var dropRate: Int
+    package var dropRate: Int
     /// Algorithm NETWORK: the number of bytes in the network queues.
-    public var queuedBytes: Int
+    package var queuedBytes: Int
 
-    public init(dropRate: Int = 0, queuedBytes: Int = 0) {
+    package init(dropRate: Int = 0, queuedBytes: Int = 0) {
         self.dropRate = dropRate
         self.queuedBytes = queuedBytes
     }

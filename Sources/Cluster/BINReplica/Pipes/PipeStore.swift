@@ -1,9 +1,9 @@
-public import BINMessages
+package import BINMessages
 import BINWire
 
 /// The rate-limit pipes with the counts of all nodes (Spec/ratelimit.md).
 public struct PipeStore: Sendable {
-    public let parameters: PipeParameters
+    package let parameters: PipeParameters
     private let rules: PipeRules
     private(set) var pipes: NameTable<PipeCounter>
     /// Whether names that are not UTF-8 are accepted.
@@ -28,7 +28,7 @@ public struct PipeStore: Sendable {
     ///   - algorithm: the algorithm for a new pipe. Existing pipes keep theirs.
     ///   - now: the time, which must not go back.
     /// - Throws: the reason ``ReplicaChange/Reason/limit(_:)`` if there are too many pipes.
-    public mutating func check(
+    package mutating func check(
         _ pipe: String, limit: Int32, _ algorithm: PipeAlgorithm, load: LocalLoad = LocalLoad(), at now: ReplicaTime
     ) throws(ReplicaChange.Reason) -> Bool {
         advance(to: now)
@@ -46,7 +46,7 @@ public struct PipeStore: Sendable {
     }
 
     /// Returns whether a pipe is over its limit, without counting a call; nil if the pipe does not exist.
-    public func isOverLimit(_ pipe: String, at now: ReplicaTime) -> Bool? {
+    package func isOverLimit(_ pipe: String, at now: ReplicaTime) -> Bool? {
         guard let counter = pipes[pipe] else { return nil }
         let total = counter.current + counter.othersSum(at: now, parameters)
         switch counter.algorithm {
@@ -98,7 +98,7 @@ public struct PipeStore: Sendable {
 
     /// Applies the pipe counts that a peer sent (RL-12, RL-13).
     mutating func apply(
-        _ records: [Pipe], _ packet: RawSpan, from node: Int32, hasFlags: Bool, at now: ReplicaTime,
+        _ records: [PipeEntry], _ packet: RawSpan, from node: Int32, hasFlags: Bool, at now: ReplicaTime,
         _ changes: inout ReplicaChanges
     ) {
         for record in records {
@@ -116,7 +116,7 @@ public struct PipeStore: Sendable {
     /// An idle node repeats the limit of its last request. So the limit follows one node, until that is idle while
     /// another one counts, or falls silent.
     private mutating func followLimit(
-        _ record: Pipe, at index: Int, from node: Int32, _ now: ReplicaTime
+        _ record: PipeEntry, at index: Int, from node: Int32, _ now: ReplicaTime
     ) -> Bool {
         let (origin, isOther) = (pipes.values[index].limitOrigin, pipes.values[index].limit != record.limit)
         if let origin, origin != node {
@@ -145,7 +145,7 @@ public struct PipeStore: Sendable {
     /// Notes the use of a received pipe, and creates the pipe if it is new. Returns its index, or nil if it is ignored.
     @inline(__always)
     private mutating func use(
-        _ record: Pipe, _ packet: RawSpan, _ hasFlags: Bool, _ now: ReplicaTime, _ changes: inout ReplicaChanges
+        _ record: PipeEntry, _ packet: RawSpan, _ hasFlags: Bool, _ now: ReplicaTime, _ changes: inout ReplicaChanges
     ) -> Int? {
         let bytes = packet.extracting(record.name.range)
         if let index = pipes.index(of: bytes) {
@@ -187,7 +187,7 @@ public struct PipeStore: Sendable {
     // MARK: Broadcasts
 
     /// Returns the counts to broadcast (RL-7, RL-8), ordered by name. Counts of 0 are included.
-    public mutating func round(at now: ReplicaTime) -> [PipeCount] {
+    package mutating func round(at now: ReplicaTime) -> [PipeCount] {
         advance(to: now)
         var counts: [PipeCount] = []
         for (name, pipe) in pipes.sorted {
@@ -201,7 +201,7 @@ public struct PipeStore: Sendable {
     }
 
     /// Returns this cluster's counts for other clusters (RL-3). Only TAILDROP pipes with the BIN flag are included.
-    public mutating func bridgeRound(at now: ReplicaTime) -> [PipeCount] {
+    package mutating func bridgeRound(at now: ReplicaTime) -> [PipeCount] {
         advance(to: now)
         var counts: [PipeCount] = []
         for (name, pipe) in pipes.sorted

@@ -1,4 +1,4 @@
-public import BINMessages
+package import BINMessages
 import BINWire
 
 /// A dialog profile in the configuration of a node.
@@ -40,9 +40,7 @@ public struct ProfileStore: Sendable {
         var counters: NameTable<Counter>
     }
 
-    /// The profiles in order of arrival.
     private var profiles: NameTable<Profile>
-    var order: [String] { profiles.values.indices.map(profiles.name) }
     private let seed: UInt64
     private let takesAnyProfile: Bool
     /// Whether a profile that is not replicated ends the processing of a packet, as in all releases except 2.3.
@@ -216,7 +214,7 @@ public struct ProfileStore: Sendable {
     /// Sets the number of this node's dialogs in a profile. For a profile with values, sets the number for `value`.
     /// - Returns: true if the number for `value` has just fallen to 0. Peers should then be notified at once (DL-29).
     @discardableResult
-    public mutating func setOwn(_ profile: String, value: String? = nil, count: Int32) throws(ReplicaChange.Reason)
+    package mutating func setOwn(_ profile: String, value: String? = nil, count: Int32) throws(ReplicaChange.Reason)
         -> Bool
     {
         let index =
@@ -230,7 +228,7 @@ public struct ProfileStore: Sendable {
     }
 
     /// Returns this node's counts to broadcast. Values that only peers use have the count 0 (DL-28).
-    public func round() -> [ProfileCount] {
+    package func round() -> [ProfileCount] {
         profiles.values.indices.filter { profiles.values[$0].isReplicated }.flatMap(counters).map {
             ProfileCount(profile: $0.profile, value: $0.value, count: $0.counter.own)
         }

@@ -1,9 +1,9 @@
-public import BINWire
+package import BINWire
 
 /// The SIP sockets that a node has, by their names in packets: `udp:10.0.0.1:5060` or, from 3.0 on, `udp:tag`.
 ///
 /// A node refuses dialogs on other sockets (DL-20), and removes other sockets from contacts (UL-14).
-public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
+package struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     /// The names of all sockets; nil if they are unknown.
     private(set) var names: Set<String>?
     /// The addresses of all nodes; empty if they are unknown.
@@ -11,20 +11,20 @@ public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     private var ownAddresses: Set<IPAddress> = []
 
     /// Every socket.
-    public static let all = NodeSockets()
+    package static let all = NodeSockets()
 
     private init() {}
 
     /// Only these sockets.
-    public init(_ names: some Sequence<String>) { self.names = Set(names) }
+    package init(_ names: some Sequence<String>) { self.names = Set(names) }
 
-    public init(arrayLiteral names: String...) { self.init(names) }
+    package init(arrayLiteral names: String...) { self.init(names) }
 
     /// Every socket except those at the addresses of other nodes.
     /// - Parameters:
     ///   - own: the addresses of the node.
     ///   - addresses: the addresses of all nodes.
-    public init(at own: Set<IPAddress>, among addresses: Set<IPAddress>) {
+    package init(at own: Set<IPAddress>, among addresses: Set<IPAddress>) {
         ownAddresses = own
         self.addresses = addresses
     }

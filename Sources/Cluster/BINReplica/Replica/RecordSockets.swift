@@ -1,4 +1,3 @@
-import BINMessages
 import BINWire
 
 /// The sockets that the records of a replica name. A server that takes over needs each of them (UL-14, DL-20).

@@ -7,7 +7,7 @@ public struct ReplicaConfiguration: Sendable {
     public var release: Release
     /// Whether to ignore packets with a version that ``release`` does not accept, even if the replica can read them.
     public var refusesOtherVersions = true
-    /// Whether the order of packets makes no difference to the stored contacts (``ContactRules/strict``).
+    /// Whether the order of packets makes no difference to the stored contacts (`ContactRules.strict`).
     public var hasStrictContacts = false
     /// Whether a later change restores a deleted contact in strict mode, even without a higher CSeq. Servers do that, too.
     /// If true, the changes of each sender must arrive in order.
@@ -15,7 +15,7 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether to keep twins from a sync: dialogs of different calls with one id. Repairs create them (DL-40, HE-14).
     package var keepsDialogTwins = false
     /// The source of contact ids; nil to follow the rule of the release.
-    public var contactIDs: ContactRules.ContactIDs?
+    package var contactIDs: ContactRules.ContactIDs?
     /// How the node finds the contact of a packet (parameter `matching_mode`).
     public var matchingMode: ContactRules.MatchingMode = .uri
     /// Whether ``matchingMode`` is unknown. The replica then expects that each sender has had the same contacts, so that
@@ -34,7 +34,7 @@ public struct ReplicaConfiguration: Sendable {
     package var keepsHashes = false
     /// The number of hash buckets for dialogs (parameter `hash_size`).
     public var dialogBuckets: UInt32 = 4096
-    public var sockets = NodeSockets.all
+    package var sockets = NodeSockets.all
     public var dialogLimits = DialogLimits()
     /// The dialog profiles of the node; nil to accept all profiles.
     public var profiles: [ProfileDefinition]?
@@ -172,10 +172,10 @@ public struct Replica: Sendable {
 
     /// Begins a sync of dialogs. Pass its packets to `apply`, like all others.
     /// - Parameter tags: the sharing tags whose dialogs are synced; nil for all (DL-25).
-    public mutating func beginDialogSync(awaiting tags: Set<String>? = nil) { dialogs.beginSync(awaiting: tags) }
+    package mutating func beginDialogSync(awaiting tags: Set<String>? = nil) { dialogs.beginSync(awaiting: tags) }
 
     /// Ends a sync of dialogs. From 3.2 on, this deletes dialogs that the sync did not confirm (DL-25).
-    public mutating func endDialogSync(into changes: inout ReplicaChanges) {
+    package mutating func endDialogSync(into changes: inout ReplicaChanges) {
         changes.sequence = sequence
         defer { sequence = changes.sequence }
         changes.message = Text()

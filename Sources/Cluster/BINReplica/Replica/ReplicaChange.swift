@@ -71,11 +71,11 @@ extension ReplicaChange {
         case olderCSeq
         /// The CSeq equals that of the stored contact, so the message is a retransmission (UL-32).
         case sameCSeq
-        /// Strict mode (``ContactRules/isStrict``): the stored contact or AoR is newer.
+        /// Strict mode (`ContactRules.isStrict`): the stored contact or AoR is newer.
         case outranked
-        /// Strict mode (``ContactRules/isStrict``): the contact was deleted with this CSeq or a higher one.
+        /// Strict mode (`ContactRules.isStrict`): the contact was deleted with this CSeq or a higher one.
         case deletedBefore
-        /// Strict mode (``ContactRules/isStrict``): deletions of an AoR have no effect.
+        /// Strict mode (`ContactRules.isStrict`): deletions of an AoR have no effect.
         case carriesNothing
 
         /// The message creates a dialog that is already stored (DL-19).
@@ -160,7 +160,7 @@ public struct ReplicaChanges: Sendable {
 extension ReplicaChanges {
     /// Returns how many chunks of a sync packet were processed, including chunks without effect (CL-56, CL-57).
     /// - Parameter count: the number of chunks in the packet; nil for sync v1, which does not contain it.
-    public func appliedChunks(of count: Int?) -> Int {
+    package func appliedChunks(of count: Int?) -> Int {
         max(0, (count ?? changes.count) - changes.count { $0.action.isLoss })
     }
 

@@ -1,4 +1,3 @@
-import BINMessages
 import BINWire
 import Phrases
 

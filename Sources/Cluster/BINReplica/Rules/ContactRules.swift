@@ -1,11 +1,11 @@
-public import BINMessages
+package import BINMessages
 
 /// The rules by which a release applies received contacts (Spec/usrloc.md, receiver rules).
 ///
-/// To get the same contacts as a node, use the rules of its release. ``strict`` makes the order of packets irrelevant.
+/// To get the same contacts as a node, use the rules of its release. `strict` makes the order of packets irrelevant.
 public struct ContactRules: Hashable, Sendable {
     /// The comparison of contact URIs (UL-5).
-    public enum URIComparison: Hashable, Sendable {
+    package enum URIComparison: Hashable, Sendable {
         /// Releases up to 3.1.6, and 3.2.0–3.2.3, compare URIs byte for byte.
         case bytes
         /// Releases 3.1.7+, 3.2.4+, 3.3 and later compare URIs as SIP URIs.
@@ -13,7 +13,7 @@ public struct ContactRules: Hashable, Sendable {
     }
 
     /// The source of the id of a stored contact (UL-8, UL-37).
-    public enum ContactIDs: Hashable, Sendable {
+    package enum ContactIDs: Hashable, Sendable {
         /// Releases up to 3.4.9, and 3.5.0–3.5.2, take the id from the packet.
         case fromPacket
         /// Releases 3.4.10+, 3.5.3+, 3.6 and later compute their own id. It can differ from the id in the packet.
@@ -27,21 +27,21 @@ public struct ContactRules: Hashable, Sendable {
     }
 
     /// Whether an insert updates a contact that is already stored. Up to 2.3, it always adds a contact (UL-33).
-    public var looksUpOnInsert: Bool
+    package var looksUpOnInsert: Bool
     /// Whether searches skip contacts whose `expires` is 10, the mark of deleted contacts, as in 2.4 and later (UL-20).
-    public var hidesDeleted: Bool
-    public var uriComparison: URIComparison
-    public var matchingMode: MatchingMode
+    package var hidesDeleted: Bool
+    package var uriComparison: URIComparison
+    package var matchingMode: MatchingMode
     /// Whether URI and Call-ID identify the contact if a packet has no match block, as in 3.1.3 and later (UL-6).
-    public var matchesOldPacketsByCallID: Bool
-    public var contactIDs: ContactIDs
+    package var matchesOldPacketsByCallID: Bool
+    package var contactIDs: ContactIDs
     /// Whether an AoR without contacts takes over the record label of an inserted contact. True for 3.1.4+, 3.2.1+, 3.3, 3.4.0 to
     /// 3.4.9, and 3.5.0 to 3.5.2 (UL-37).
-    public var adoptsRecordLabel: Bool
+    package var adoptsRecordLabel: Bool
     /// Whether an empty AoR is refused, as in 2.4.10+, 3.1.2+, 3.2 and later (UL-26).
-    public var refusesEmptyAoR: Bool
+    package var refusesEmptyAoR: Bool
     /// Whether contacts on sockets of other nodes are refused, as up to 2.2.2. If not, their socket is removed (UL-14).
-    public var refusesForeignSockets: Bool
+    package var refusesForeignSockets: Bool
     /// Whether packets have the same result in any order. If true, all other rules except ``refusesEmptyAoR`` are
     /// ignored.
     ///
@@ -49,9 +49,9 @@ public struct ContactRules: Hashable, Sendable {
     /// with the latest `lastModified`. A deletion removes the contact unless the contact has a higher CSeq. After that,
     /// only a packet with a higher CSeq can restore it. AoR deletions are ignored, because they contain no CSeq. They
     /// are not needed: senders delete each contact first (UL-21).
-    public var isStrict: Bool
+    package var isStrict: Bool
 
-    public init(_ release: Release, matchingMode: MatchingMode = .uri) {
+    package init(_ release: Release, matchingMode: MatchingMode = .uri) {
         looksUpOnInsert = release >= Release(2, 4, 0)
         hidesDeleted = looksUpOnInsert
         uriComparison = release.isFrom((3, 3, 0), backports: (3, 1, 7), (3, 2, 4)) ? .sip : .bytes
@@ -65,7 +65,7 @@ public struct ContactRules: Hashable, Sendable {
     }
 
     /// With these rules, the same packets lead to the same contacts, even if packets are reordered or repeated.
-    public static let strict: ContactRules = {
+    package static let strict: ContactRules = {
         var rules = ContactRules(Release(4, 0, 1), matchingMode: .uriAndCallID)
         rules.uriComparison = .bytes
         rules.contactIDs = .fromPacket

@@ -1,5 +1,4 @@
-public import BINMessages
-import BINWire
+package import BINMessages
 
 /// The sync chunks that send a snapshot of all contacts or dialogs to another node (CL-53).
 public struct ReplicaChunks: ~Copyable, Sendable {
@@ -13,11 +12,11 @@ public struct ReplicaChunks: ~Copyable, Sendable {
         public var capability: String { rawValue }
     }
 
-    public let subject: Subject
+    package let subject: Subject
     /// The version of the records in the chunks. The sync packet must contain this version.
     public let dataVersion: Int16
     /// The number of records that were skipped, because the receiver's release cannot represent them.
-    public private(set) var leftOut = 0
+    package private(set) var leftOut = 0
 
     private var contents: ChunkContents
     private let contacts: ContactStore
@@ -32,7 +31,7 @@ public struct ReplicaChunks: ~Copyable, Sendable {
     /// Creates the chunks for a receiver of `release`, without contacts that have expired at `now`.
     /// - Parameter prepare: changes each contact before it is encoded. If it returns false, the contact is left out.
     /// - Throws: `ProductionFailure/notInRelease` if the release has no such sync.
-    public init(
+    package init(
         of subject: Subject, in replica: borrowing Replica, for release: Release, at now: ReplicaTime,
         preparing prepare: (@Sendable (inout Contact) -> Bool)? = nil
     ) throws(ProductionFailure) {

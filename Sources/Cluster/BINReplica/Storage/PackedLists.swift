@@ -1,5 +1,3 @@
-import BINWire
-
 /// Lists of records of bytes, each found by a hash. A record needs about 25 bytes more than its content, and no allocation.
 ///
 /// A *place* names a record until that is removed or replaced.

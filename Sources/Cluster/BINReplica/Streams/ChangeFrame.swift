@@ -1,4 +1,3 @@
-import BINMessages
 import BINWire
 
 /// A change in the binary form in which agents send it to the library (PG-8). Unlike JSON, it keeps every field.

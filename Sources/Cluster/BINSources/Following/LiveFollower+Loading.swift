@@ -1,7 +1,5 @@
 import BINMember
-import BINMessages
 import BINReplica
-import BINWire
 
 extension LiveFollower {
     /// Passes the records of a donor to the running read. Returns false if the follower has lost one.

@@ -1,11 +1,9 @@
 package import BINCluster
 package import BINFormats
 package import BINManagement
-import BINMessages
 import BINWire
 package import ManagementProtocol
 import Scheduling
-import ServerFacts
 
 /// The facts about all servers of a cluster from which a ``JoinVerdict`` follows.
 package struct JoinSurvey: Sendable {

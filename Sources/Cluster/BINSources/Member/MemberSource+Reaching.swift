@@ -1,8 +1,6 @@
 import BINCluster
 import BINManagement
 import BINMember
-import BINTransport
-import BINWire
 import Scheduling
 
 extension MemberSource {

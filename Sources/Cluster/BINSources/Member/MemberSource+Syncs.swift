@@ -1,5 +1,4 @@
 import BINCluster
-import BINManagement
 import BINMember
 import BINMessages
 import BINReplica

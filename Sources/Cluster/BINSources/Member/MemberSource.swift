@@ -1,6 +1,5 @@
 import BINCapture
 package import BINCluster
-import BINManagement
 package import BINMember
 package import BINMessages
 package import BINReplica

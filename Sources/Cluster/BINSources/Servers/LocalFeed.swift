@@ -1,7 +1,6 @@
 import BINCapture
 import BINManagement
 import BINMember
-import BINMessages
 import BINReplica
 import BINTransport
 import BINWire

@@ -1,6 +1,5 @@
 package import BINManagement
 import BINMember
-import BINMessages
 import BINReplica
 import BINWire
 package import ManagementProtocol

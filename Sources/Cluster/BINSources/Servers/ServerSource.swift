@@ -1,7 +1,5 @@
-import BINCapture
 package import BINManagement
 import BINMember
-import BINMessages
 package import BINReplica
 package import BINWire
 package import ManagementProtocol

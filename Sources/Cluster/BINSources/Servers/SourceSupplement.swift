@@ -1,6 +1,5 @@
 package import BINManagement
 package import BINReplica
-import BINWire
 package import ManagementProtocol
 package import Scheduling
 

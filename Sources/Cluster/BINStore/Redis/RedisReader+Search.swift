@@ -1,7 +1,6 @@
 #if Redis
     import BINReplica
     import BINFormats
-    import BINWire
 
     extension RedisReader: StoreReader {
         mutating func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {

@@ -16,11 +16,11 @@ import Scheduling
     /// Of two versions of a record, the one with the greater sort key is kept, whatever the order of writes.
     ///
     /// Several mirrors divide the records by a hash of the address of record or Call-ID. Each mirror registers once per
-    /// second in the sorted set `mirrors`. If it does not register for ``leaseSeconds``, the others take over its
+    /// second in the sorted set `mirrors`. If it does not register for `leaseSeconds`, the others take over its
     /// records. Records that a sync removes move to `contacts-swept:{…}` and `dialogs-swept:{…}`.
     public actor RedisStore: RecordSink {
         /// The number of seconds without a registration after which a mirror counts as stopped.
-        public static let leaseSeconds = 4
+        package static let leaseSeconds = 4
         /// The length of the sort key at the beginning of each value. It is fixed, so that sort keys compare as texts.
         package static let sortKeyLength = 35
 

@@ -1,6 +1,5 @@
 #if Redis
     import BINFormats
-    import BINWire
     import Phrases
 
     /// The two forms of a stored record. In both, its JSON object begins after 35 bytes.

@@ -1,5 +1,4 @@
 #if SQLite
-    import BINMessages
     public import BINReplica
     import SQLiteFile
 

@@ -1,5 +1,4 @@
 #if SQLite
-    import BINReplica
     import SQLiteFile
 
     /// The rows that a sync has removed. Their tables have the columns of `location` and `dialog`.

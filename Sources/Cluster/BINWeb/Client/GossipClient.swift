@@ -1,5 +1,4 @@
 package import BINFormats
-import BINWire
 import NIOHTTP1
 
 /// A client for the HTTP API of a running gossip member (``GossipSite``) or failover node (``FailoverSite``).

@@ -100,7 +100,7 @@ public struct HTTPCall: Sendable {
     }
 
     /// Sends a request and calls `line` with the status and each line of the response, until `line` returns false.
-    public func follow(
+    package func follow(
         _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, _ line: (HTTPResponseStatus, String) throws -> Bool
     ) async throws {
         var status = HTTPResponseStatus.ok

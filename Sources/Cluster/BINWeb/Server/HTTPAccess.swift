@@ -1,4 +1,3 @@
-import BINTransport
 import FoundationEssentials
 package import LibC
 import Scheduling

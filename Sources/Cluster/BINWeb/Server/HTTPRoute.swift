@@ -1,5 +1,3 @@
-import BINFormats
-import BINWire
 package import NIOHTTP1
 import Phrases
 

@@ -3,7 +3,6 @@ import BINMember
 import BINMessages
 import BINReplica
 import BINTransport
-import BINWire
 import Logging
 import ManagementProtocol
 import NIOHTTP1

@@ -1,6 +1,5 @@
 import BINFormats
 import BINMember
-import BINWire
 import NIOCore
 import NIOHTTP1
 import Scheduling

@@ -2,7 +2,6 @@ import BINFormats
 import BINMember
 import BINMessages
 import BINReplica
-import ManagementProtocol
 import NIOHTTP1
 
 /// The cluster behind its agents. They forget what a program has sent, so this side repeats held contacts and counts.

@@ -2,7 +2,6 @@ import BINFormats
 import BINMember
 import BINReplica
 import BINTransport
-import BINWire
 import Logging
 import NIOCore
 import NIOHTTP1

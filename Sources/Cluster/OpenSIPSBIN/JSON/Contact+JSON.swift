@@ -1,6 +1,5 @@
 package import BINFormats
 package import BINMessages
-import BINWire
 
 extension Contact {
     /// The names of the texts that are plain strings in JSON, and that a contact may lack.

@@ -1,6 +1,5 @@
 package import BINFormats
 package import BINMessages
-import BINWire
 import Phrases
 
 /// A JSON object from a program, with options or the fields of a contact.

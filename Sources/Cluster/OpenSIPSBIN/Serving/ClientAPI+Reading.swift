@@ -2,13 +2,10 @@ import BINCluster
 import BINFormats
 import BINManagement
 import BINMember
-import BINMessages
 import BINReplica
 import BINSources
 import BINTransport
 import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOCore
 import NIOHTTP1
 import Scheduling

@@ -7,8 +7,6 @@ import BINReplica
 import BINSources
 import BINTransport
 import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 
 // Each agent writes to its own server. The one that a program asks passes the request on to the others (PG-12).

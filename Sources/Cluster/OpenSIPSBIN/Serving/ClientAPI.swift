@@ -3,10 +3,7 @@ import BINManagement
 import BINMember
 import BINReplica
 package import BINSources
-import BINTransport
 package import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 import Scheduling
 

@@ -2,7 +2,6 @@ import BINCluster
 import BINMember
 import BINReplica
 import BINSources
-import BINWire
 import Scheduling
 
 /// Keeps the gateways and the cache that members hear of, and passes signals to any number of loops.

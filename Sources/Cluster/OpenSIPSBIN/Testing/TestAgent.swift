@@ -2,7 +2,6 @@ import BINCluster
 import BINMember
 import BINReplica
 import BINSources
-import BINTransport
 import BINWeb
 import BINWire
 import NIOHTTP1

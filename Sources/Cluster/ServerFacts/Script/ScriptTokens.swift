@@ -1,5 +1,3 @@
-import BINWire
-
 /// A piece of a server's configuration file.
 struct ScriptToken: Sendable {
     enum Kind: Equatable, Sendable {

@@ -1,40 +1,39 @@
-public import BINMessages
-public import BINReplica
-import BINWire
+package import BINMessages
+package import BINReplica
 
 extension ClusterData {
     /// A contact, and the nodes that have it.
-    public struct HeldContact: Sendable {
+    package struct HeldContact: Sendable {
         /// The contact as the node with the latest change has it.
-        public var contact: Contact
+        package var contact: Contact
         /// The node that sent the latest change.
-        public var sender: Int32
+        package var sender: Int32
         /// The nodes that have the contact.
-        public var nodes: [Int32] = []
+        package var nodes: [Int32] = []
         /// The nodes that do not have it.
-        public var missing: [Int32] = []
+        package var missing: [Int32] = []
         /// The fields that have other values on some nodes, by node id.
-        public var differences: [Int32: [ContactComparison.Field]] = [:]
+        package var differences: [Int32: [ContactComparison.Field]] = [:]
     }
 
     /// A dialog, and the nodes that have it.
-    public struct HeldDialog: Sendable {
-        public var dialog: Dialog
-        public var nodes: [Int32] = []
-        public var missing: [Int32] = []
+    package struct HeldDialog: Sendable {
+        package var dialog: Dialog
+        package var nodes: [Int32] = []
+        package var missing: [Int32] = []
     }
 
     /// A part of a long list.
-    public struct Page<Element: Sendable>: Sendable {
-        public var elements: [Element] = []
+    package struct Page<Element: Sendable>: Sendable {
+        package var elements: [Element] = []
         /// The position to continue from; nil after the last page.
-        public var next: String?
+        package var next: String?
     }
 
     // MARK: Contacts
 
     /// Returns the contacts of a user, entered with or without `sip:` and domain.
-    public func contacts(of name: String) -> [HeldContact] {
+    package func contacts(of name: String) -> [HeldContact] {
         let user = EnteredUser(name)
         let found = held(inEveryTable(user.likelyNames))
         guard found.isEmpty, !user.hasDomain, let word = SearchedText(user.user + "@") else { return found }
@@ -55,7 +54,7 @@ extension ClusterData {
     /// - Parameters:
     ///   - text: a part of the address of record, the contact URI or the Call-ID; empty for all contacts.
     ///   - position: where the previous page ended.
-    public func contacts(containing text: String, after position: String?, limit: Int) -> Page<HeldContact> {
+    package func contacts(containing text: String, after position: String?, limit: Int) -> Page<HeldContact> {
         let word = SearchedText(text)
         let position = position.flatMap { UInt32($0) }
         var aors: [(position: UInt32, aor: AddressOfRecord)] = []
@@ -113,7 +112,7 @@ extension ClusterData {
     /// - Parameters:
     ///   - text: a part of the Call-ID or of an address of the caller or callee; empty for all dialogs.
     ///   - position: where the previous page ended.
-    public func dialogs(containing text: String, after position: String?, limit: Int) -> Page<HeldDialog> {
+    package func dialogs(containing text: String, after position: String?, limit: Int) -> Page<HeldDialog> {
         let word = SearchedText(text)
         let found = dialogCopies { dialog in
             word.map { [dialog.callID, dialog.fromURI, dialog.toURI].contains(where: $0.isFound) } ?? true

@@ -1,17 +1,15 @@
-public import BINCapture
-import BINMessages
-public import BINReplica
-import BINWire
+package import BINCapture
+package import BINReplica
 
 /// The contacts, dialogs and counters of a cluster at one moment.
-public struct ClusterData: Sendable {
+package struct ClusterData: Sendable {
     /// The data of one node.
-    public struct Node: Sendable {
-        public var id: Int32
+    package struct Node: Sendable {
+        package var id: Int32
         /// The node id or, for OpenSIPS 2.1 and 2.2, the address.
-        public var name: String
-        public var contacts: ContactStore
-        public var dialogs: DialogStore
+        package var name: String
+        package var contacts: ContactStore
+        package var dialogs: DialogStore
         /// Why the latest sync of a kind is not complete.
         package var losses: [ReplicaChunks.Subject: ReplicaChange.Reason] = [:]
 
@@ -20,8 +18,8 @@ public struct ClusterData: Sendable {
         }
     }
 
-    public var time: CaptureTime
-    public var nodes: [Node]
+    package var time: CaptureTime
+    package var nodes: [Node]
     /// The nodes that may have records which were not observed.
     package var partlySeen: Set<Int32> = []
     /// Replicas that received the counters of all or some nodes.
@@ -39,7 +37,7 @@ public struct ClusterData: Sendable {
     }
 
     /// The number of dialogs in each profile, by name and value.
-    public var profiles: [ProfileRecord] {
+    package var profiles: [ProfileRecord] {
         var joined: [String: ProfileRecord] = [:]
         for record in counters.flatMap({ $0.profiles.records(at: ReplicaTime(time)) }) {
             // A node does not send its counts to itself, so the records of all replicas are joined.
@@ -54,7 +52,7 @@ public struct ClusterData: Sendable {
     }
 
     /// The rate-limit pipes, ordered by name.
-    public var pipes: [PipeRecord] {
+    package var pipes: [PipeRecord] {
         var joined: [String: PipeRecord] = [:]
         for record in counters.flatMap({ $0.pipes.records(at: ReplicaTime(time)) }) {
             joined[record.name, default: record].nodes.merge(record.nodes, uniquingKeysWith: max)

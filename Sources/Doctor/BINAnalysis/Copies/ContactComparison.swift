@@ -1,10 +1,10 @@
-public import BINMessages
+package import BINMessages
 import BINReplica
 
 /// The differences between the contacts of two nodes. Table, address of record, URI and Call-ID identify a contact.
-public struct ContactComparison: Sendable {
+package struct ContactComparison: Sendable {
     /// A field to compare. The raw value is the name of the field in Spec/usrloc.md.
-    public enum Field: String, CaseIterable, Sendable {
+    package enum Field: String, CaseIterable, Sendable {
         case userAgent, path, received, instance, expires, q, cseq, flags, methods, lastModified
         case contactID = "contactId"
         case attributes = "attr"
@@ -13,7 +13,7 @@ public struct ContactComparison: Sendable {
         case keyValues = "kv"
 
         /// Returns the fields that each node sets itself. They may differ between nodes that are in sync.
-        public static func local(to release: Release) -> Set<Field> {
+        package static func local(to release: Release) -> Set<Field> {
             let hasOwnIDs = release < Release(2, 4, 3) || ContactRules(release).contactIDs == .recomputed
             return hasOwnIDs ? [.socket, .lastModified, .contactID] : [.socket, .lastModified]
         }
@@ -43,7 +43,7 @@ public struct ContactComparison: Sendable {
         }
     }
 
-    public enum Difference: Sendable {
+    package enum Difference: Sendable {
         /// Only the first node has this contact.
         case onlyFirst(Contact)
         /// Only the second node has this contact.
@@ -53,10 +53,10 @@ public struct ContactComparison: Sendable {
     }
 
     /// The differences, in the order of the first node's contacts. Contacts only on the second node come last.
-    public private(set) var differences: [Difference] = []
+    package private(set) var differences: [Difference] = []
 
     /// Compares the contacts of two nodes, except for the `ignored` fields.
-    public init(_ first: [Contact], _ second: [Contact], ignoring ignored: Set<Field> = []) {
+    package init(_ first: [Contact], _ second: [Contact], ignoring ignored: Set<Field> = []) {
         let fields = Field.allCases.filter { !ignored.contains($0) }
         var others = Dictionary(
             second.map { (ClusterRecord.contact($0).id, $0) }, uniquingKeysWith: { first, _ in first })

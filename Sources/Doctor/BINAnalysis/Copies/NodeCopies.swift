@@ -158,12 +158,6 @@ package struct NodeCopies: CollectingSink, Sendable {
         (replicas[source], losses[source]) = (sync?.replica ?? empty(release), sync?.loss)
     }
 
-    /// Ends a sync whose last packet may not have been passed.
-    mutating func finishSync(of subject: ReplicaChunks.Subject, from node: Int32) {
-        let source = Source(node: node, subject: subject)
-        if incoming[source] != nil || replicas[source] == nil { endSync(of: subject, from: node, .newest) }
-    }
-
     /// Removes the data of stopped nodes, and of senders that do not belong to the cluster.
     mutating func removeNodes(except running: Set<Int32>) {
         for source in Array(replicas.keys) where !running.contains(source.node) {

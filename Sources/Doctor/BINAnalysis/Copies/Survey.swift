@@ -52,8 +52,6 @@ package struct Survey: Sendable {
         changed += max(0, before.count - differences.count)
     }
 
-    mutating func leaveOut(_ names: Set<String>) { differences.removeAll { names.contains($0.name) } }
-
     private func compare(_ data: ClusterData) -> (differences: [Difference], counts: [Int]) {
         var (found, counts) = ([Difference](), data.nodes.map { _ in 0 })
         func note(_ copies: [(node: Int, record: ClusterRecord)], _ unequal: [ContactComparison.Field]) {

@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 
 /// Follows who owns calls, and who counts them in replicated profiles.
 struct CallCounts: Sendable {

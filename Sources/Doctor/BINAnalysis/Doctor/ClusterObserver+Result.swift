@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 package import BINWire
 
 extension ClusterObserver {

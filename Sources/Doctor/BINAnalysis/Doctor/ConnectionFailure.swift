@@ -1,4 +1,3 @@
-import BINCapture
 import BINWire
 
 /// The way in which the TCP connections to one port fail. It shows before any BIN packet.

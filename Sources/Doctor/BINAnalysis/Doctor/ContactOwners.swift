@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 
 /// Finds nodes that remove or change the phones of others, although they register none themselves.
 struct ContactOwners: Sendable {

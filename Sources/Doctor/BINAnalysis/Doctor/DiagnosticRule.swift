@@ -105,7 +105,7 @@ public struct DiagnosticRule: Sendable {
     private static let byName: [String: DiagnosticRule] = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }
 
     /// Returns the rule with a name.
-    public static func named(_ name: String) -> DiagnosticRule? { byName[name] }
+    package static func named(_ name: String) -> DiagnosticRule? { byName[name] }
 
     func isSame(as other: DiagnosticRule) -> Bool { name == other.name }
 }

@@ -1,6 +1,5 @@
 public import BINCapture
 import BINMessages
-import BINWire
 import Phrases
 
 /// Something that is wrong in a cluster, with its evidence and its remedy.
@@ -28,7 +27,7 @@ public struct Finding: Hashable, Sendable {
         /// The id of the cluster, if several are observed.
         package var cluster: Int32?
 
-        public init(node: Int32? = nil, link: NodePair? = nil, capability: String? = nil, tag: String? = nil) {
+        package init(node: Int32? = nil, link: NodePair? = nil, capability: String? = nil, tag: String? = nil) {
             self.node = node
             self.link = link
             self.capability = capability
@@ -50,7 +49,7 @@ public struct Finding: Hashable, Sendable {
 
         init(untimed text: String, at time: CaptureTime) { (self.time, self.text, isTimed) = (time, text, false) }
 
-        public init(_ time: CaptureTime, _ link: NodePair? = nil, _ text: String) {
+        package init(_ time: CaptureTime, _ link: NodePair? = nil, _ text: String) {
             self.time = time
             self.link = link
             self.text = text

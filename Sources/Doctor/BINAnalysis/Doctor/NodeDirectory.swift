@@ -1,4 +1,3 @@
-import BINCapture
 import BINWire
 
 /// Finds the node at an address.

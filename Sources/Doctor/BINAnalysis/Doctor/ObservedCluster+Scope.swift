@@ -1,6 +1,5 @@
 package import BINCapture
 import BINMessages
-import BINWire
 import Phrases
 import ServerFacts
 

@@ -1,7 +1,7 @@
-public import BINCapture
-public import BINMessages
+package import BINCapture
+package import BINMessages
 import BINReplica
-public import BINWire
+package import BINWire
 package import ServerFacts
 
 /// Two nodes in the order of a direction: packets go from the first to the second.
@@ -14,7 +14,7 @@ public struct NodePair: Hashable, Comparable, Sendable, CustomStringConvertible 
         self.to = to
     }
 
-    public var reversed: NodePair { NodePair(to, from) }
+    package var reversed: NodePair { NodePair(to, from) }
     public var description: String { "\(from) → \(to)" }
 
     public static func < (left: Self, right: Self) -> Bool { (left.from, left.to) < (right.from, right.to) }
@@ -22,37 +22,37 @@ public struct NodePair: Hashable, Comparable, Sendable, CustomStringConvertible 
 
 /// The observations of a cluster: its nodes, their links and the data that they exchanged.
 ///
-/// The rules read only this value. A ``ClusterObserver`` fills it from a capture, and a ``LiveClusterObserver`` from the
+/// The rules read only this value. A ``ClusterObserver`` fills it from a capture, and a `LiveClusterObserver` from the
 /// knowledge of a member.
 public struct ObservedCluster: Sendable {
-    public struct Node: Sendable {
-        public var id: Int32
+    package struct Node: Sendable {
+        package var id: Int32
         /// Whether a packet names the node together with its address. Otherwise the id is a guess (`NodeDirectory`).
-        public var isIDCertain = true
-        public var address: IPAddress?
+        package var isIDCertain = true
+        package var address: IPAddress?
         /// The port to which other nodes send packets; nil if it is unknown.
-        public var port: UInt16?
+        package var port: UInt16?
         /// The releases that fit all packets of the node.
-        public var releases = ReleaseSet.all
+        package var releases = ReleaseSet.all
         /// The first and the last sign that the node runs: a packet, a connection request or a retransmission.
-        public var firstSign: CaptureTime?
-        public var lastSign: CaptureTime?
+        package var firstSign: CaptureTime?
+        package var lastSign: CaptureTime?
         /// The last time at which the node closed a connection, as it does when its process ends.
-        public var lastClosure: CaptureTime?
+        package var lastClosure: CaptureTime?
         /// The last time at which the node said that it leaves. Servers never do, but members of this package do (CL-43).
-        public var leftAt: CaptureTime?
+        package var leftAt: CaptureTime?
         /// The time at which the node last lost its data, because its process ended and started again.
-        public var restartedAt: CaptureTime?
+        package var restartedAt: CaptureTime?
         /// The capabilities that the node announced, by name.
-        public var capabilities: [String: Capability] = [:]
+        package var capabilities: [String: Capability] = [:]
         /// Whether the node announced all its capabilities, not only changes.
-        public var hasAnnouncedAll = false
+        package var hasAnnouncedAll = false
         /// The addresses of record that the node itself registered.
-        public var aors = AoRFormats()
+        package var aors = AoRFormats()
         /// The sockets of the node's own dialogs.
-        public var dialogSockets: [String: SocketUse] = [:]
+        package var dialogSockets: [String: SocketUse] = [:]
         /// The number of seconds by which the clock of the node is ahead of the observer's.
-        public var clockOffset: Double?
+        package var clockOffset: Double?
         var clock = ClockSamples()
         /// The offset that updates and records show together. Packets can be late, but not early.
         var likeliestClockOffset: Double? { [clockOffset, clock.offset].compactMap(\.self).max() }
@@ -76,7 +76,7 @@ public struct ObservedCluster: Sendable {
             let kind: MessageKind
         }
 
-        public init(id: Int32) { self.id = id }
+        package init(id: Int32) { self.id = id }
 
         /// The latest start that is not known to be a reload.
         var latestStart: CaptureTime? { starts.last { !runs.excludesStart(at: $0) } }
@@ -88,19 +88,19 @@ public struct ObservedCluster: Sendable {
     }
 
     /// The use of a socket in packets about dialogs.
-    public struct SocketUse: Hashable, Sendable {
-        public var first: CaptureTime
-        public var count = 1
+    package struct SocketUse: Hashable, Sendable {
+        package var first: CaptureTime
+        package var count = 1
     }
 
     /// A message that a node cannot read, because its release is too different.
-    public struct Misreading: Hashable, Sendable {
-        public var time: CaptureTime
-        public var message: MisreadingWatch.Misreading
+    package struct Misreading: Hashable, Sendable {
+        package var time: CaptureTime
+        package var message: MisreadingWatch.Misreading
     }
 
     /// What packets tell about the kind of a node. Later cases replace earlier ones.
-    public enum Role: UInt8, Comparable, Sendable {
+    package enum Role: UInt8, Comparable, Sendable {
         /// The node took part without any capability, as guests do.
         case observer
         /// The node announced a capability, but no complete data. Guests that ask for data do the same.
@@ -108,105 +108,105 @@ public struct ObservedCluster: Sendable {
         /// The node had data.
         case server
 
-        public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+        package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
     }
 
     /// The state of a capability on one node.
-    public struct Capability: Hashable, Sendable {
+    package struct Capability: Hashable, Sendable {
         /// Whether the node has all data of the capability.
-        public var isSynced: Bool
+        package var isSynced: Bool
         /// The first announcement of this state.
-        public var since: CaptureTime
+        package var since: CaptureTime
         /// Whether a running node announced that it no longer has all data.
         var wasWithdrawn = false
     }
 
     /// The number of addresses of record with and without a domain, and an example.
-    public struct AoRFormats: Hashable, Sendable {
-        public var plain = 0
-        public var withDomain = 0
-        public var example = ""
-        public var exampleTime: CaptureTime?
+    package struct AoRFormats: Hashable, Sendable {
+        package var plain = 0
+        package var withDomain = 0
+        package var example = ""
+        package var exampleTime: CaptureTime?
     }
 
     /// A sync of one capability: a donor sends all its data to a requester.
-    public struct Sync: Sendable {
-        public var requester: Int32
-        public var donor: Int32
-        public var capability: String
-        public var requestedAt: CaptureTime?
-        public var packets = 0
+    package struct Sync: Sendable {
+        package var requester: Int32
+        package var donor: Int32
+        package var capability: String
+        package var requestedAt: CaptureTime?
+        package var packets = 0
         var bytes = 0
-        public var firstPacket: CaptureTime?
-        public var lastPacket: CaptureTime?
+        package var firstPacket: CaptureTime?
+        package var lastPacket: CaptureTime?
         /// The time of SYNC_END.
-        public var endedAt: CaptureTime?
+        package var endedAt: CaptureTime?
         /// The time at which the requester closed its connection with the donor, during the sync or soon after.
-        public var abortedAt: CaptureTime?
+        package var abortedAt: CaptureTime?
     }
 
     /// An announcement that a sharing tag is active on its sender.
-    public struct TagAnnouncement: Hashable, Sendable {
-        public var time: CaptureTime
-        public var link: NodePair
+    package struct TagAnnouncement: Hashable, Sendable {
+        package var time: CaptureTime
+        package var link: NodePair
         /// Whether TCP repeated it in vain, and the sender went on with another connection.
         var isLost = false
     }
 
     /// The limit that a node last reported for a pipe.
-    public struct PipeLimit: Hashable, Sendable {
-        public var limit: Int32
-        public var since: CaptureTime
-        public var lastReport: CaptureTime
+    package struct PipeLimit: Hashable, Sendable {
+        package var limit: Int32
+        package var since: CaptureTime
+        package var lastReport: CaptureTime
     }
 
     /// Connections of a node to an address at which no node was seen.
-    public struct StrayConnections: Sendable {
-        public var node: Int32
-        public var address: IPAddress
+    package struct StrayConnections: Sendable {
+        package var node: Int32
+        package var address: IPAddress
         /// The node that probably belongs to the address; nil if nothing tells.
-        public var expectedNode: Int32?
-        public var state: ObservedConnections
+        package var expectedNode: Int32?
+        package var state: ObservedConnections
     }
 
     /// The removal of an address of record by a node that did not register it.
-    public struct PrematureRemoval: Hashable, Sendable {
-        public var aor: String
-        public var registered: CaptureTime
-        public var registrar: Int32
-        public var removed: CaptureTime
-        public var remover: Int32
+    package struct PrematureRemoval: Hashable, Sendable {
+        package var aor: String
+        package var registered: CaptureTime
+        package var registrar: Int32
+        package var removed: CaptureTime
+        package var remover: Int32
     }
 
     /// The time of the first and the last packet.
-    public var period: ClosedRange<CaptureTime>
+    package var period: ClosedRange<CaptureTime>
     /// The nodes, by id.
-    public var nodes: [Int32: Node] = [:]
+    package var nodes: [Int32: Node] = [:]
     /// The roles of nodes, by id, also of those that ran only before the first packet. Nodes without any sign have none.
-    public var roles: [Int32: Role] = [:]
+    package var roles: [Int32: Role] = [:]
     /// The members that offer a copy of the contacts, such as a restoring mirror (GU-2).
     var standbys: Set<Int32> = []
     /// The links of each cluster, by cluster id and direction.
-    public var links: [Int32: [NodePair: ObservedLink]] = [:]
+    package var links: [Int32: [NodePair: ObservedLink]] = [:]
     /// The connections between nodes, by the direction of their packets.
-    public var connections: [NodePair: ObservedConnections] = [:]
+    package var connections: [NodePair: ObservedConnections] = [:]
     /// Packets that their sender gave to a third node, because its own link to the destination is not up. The value is nil
     /// if the latest packet went directly.
-    public var detours: [NodePair: Attempts?] = [:]
+    package var detours: [NodePair: Attempts?] = [:]
     /// Connections to addresses at which no node was seen.
-    public var strayConnections: [StrayConnections] = []
-    public var syncs: [Sync] = []
+    package var strayConnections: [StrayConnections] = []
+    package var syncs: [Sync] = []
     /// The latest announcements of each sharing tag, by `tag/cluster`, in the order of time.
-    public var tags: [String: [TagAnnouncement]] = [:]
+    package var tags: [String: [TagAnnouncement]] = [:]
     /// The limits of each pipe, by pipe name and node.
-    public var pipes: [String: [Int32: PipeLimit]] = [:]
-    public var prematureRemovals: [PrematureRemoval] = []
+    package var pipes: [String: [Int32: PipeLimit]] = [:]
+    package var prematureRemovals: [PrematureRemoval] = []
     /// Changes of contacts and dialogs that a node was never sent, although other nodes were.
-    public var missedChanges: [MissedChange] = []
-    public var misreadings: [Misreading] = []
+    package var missedChanges: [MissedChange] = []
+    package var misreadings: [Misreading] = []
     var unusualRecords = UnusualRecords()
     /// The observations that only a member of the live cluster can make. Empty for a capture.
-    public var live = LiveObservations()
+    package var live = LiveObservations()
     /// Whether the observations come from a capture.
     package var isCaptured = false
     /// Whether an agent heals a server.
@@ -230,9 +230,9 @@ public struct ObservedCluster: Sendable {
     /// The logs that the user has named.
     package var logs: [LogReview] = []
 
-    public init(period: ClosedRange<CaptureTime>) { self.period = period }
+    package init(period: ClosedRange<CaptureTime>) { self.period = period }
 
-    public var end: CaptureTime { period.upperBound }
+    package var end: CaptureTime { period.upperBound }
 
     /// Leaves out the traces of a guest. Servers try to reach it for a while after it left.
     package mutating func ignoreGuest(_ node: Int32, at url: BINEndpoint) {
@@ -258,21 +258,21 @@ public struct ObservedCluster: Sendable {
 }
 
 /// The packets that one node sent to another in one cluster.
-public struct ObservedLink: Sendable {
-    public var firstPacket: CaptureTime
-    public var lastPacket: CaptureTime
+package struct ObservedLink: Sendable {
+    package var firstPacket: CaptureTime
+    package var lastPacket: CaptureTime
     /// The latest packet that is not a PONG. A node sends one only over a link that it uses or wants to use.
-    public var lastInitiative: CaptureTime?
+    package var lastInitiative: CaptureTime?
     /// The first and the last PING since the latest PONG, and their number; nil if every PING was answered.
-    public var unanswered: Attempts?
+    package var unanswered: Attempts?
     /// The periods in which the destination did not answer PINGs for at least a second. Each ended with a PONG.
-    public var outages: [ClosedRange<CaptureTime>] = []
+    package var outages: [ClosedRange<CaptureTime>] = []
     /// The time of a PONG that should have brought the link up, if the source sent nothing but PONGs after it.
-    public var idleSincePong: CaptureTime?
+    package var idleSincePong: CaptureTime?
     /// The PONGs since ``lastInitiative``; nil if there are none.
-    public var onlyAnswers: Attempts?
+    package var onlyAnswers: Attempts?
     /// The time from the latest PING to its PONG, in seconds; nil if no PING was answered at once.
-    public var roundTrip: Double?
+    package var roundTrip: Double?
     /// Whether the source asked for the list of nodes since the latest PONG. Servers do so while a link is not up.
     var asksForList = false
     var lastPong: CaptureTime?
@@ -309,12 +309,12 @@ public struct ObservedLink: Sendable {
 }
 
 /// Several attempts that failed in the same way.
-public struct Attempts: Hashable, Sendable {
-    public var count = 1
-    public var first: CaptureTime
-    public var last: CaptureTime
+package struct Attempts: Hashable, Sendable {
+    package var count = 1
+    package var first: CaptureTime
+    package var last: CaptureTime
 
-    public init(at time: CaptureTime) {
+    package init(at time: CaptureTime) {
         first = time
         last = time
     }
@@ -325,17 +325,17 @@ public struct Attempts: Hashable, Sendable {
     }
 
     /// The number of seconds between the first and the last attempt.
-    public var duration: Double { last.seconds(since: first) }
+    package var duration: Double { last.seconds(since: first) }
 }
 
 /// A change of a contact or dialog that a node was not sent.
-public struct MissedChange: Hashable, Sendable {
-    public var node: Int32
-    public var sender: Int32
-    public var capability: String
-    public var time: CaptureTime
+package struct MissedChange: Hashable, Sendable {
+    package var node: Int32
+    package var sender: Int32
+    package var capability: String
+    package var time: CaptureTime
     /// Whether the change removed the contact or dialog. The node keeps it.
-    public var isRemoval: Bool
+    package var isRemoval: Bool
 }
 
 extension CaptureTime {

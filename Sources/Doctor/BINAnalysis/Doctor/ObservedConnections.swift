@@ -1,16 +1,16 @@
-public import BINCapture
+package import BINCapture
 
 /// The TCP connections from one host to another, as far as they failed.
-public struct ObservedConnections: Sendable {
+package struct ObservedConnections: Sendable {
     /// Requests that the destination refused, and their port. Nil after the destination accepted one.
-    public var refused: Attempts?
+    package var refused: Attempts?
     /// Requests without any answer. Nil after an answer.
-    public var unanswered: Attempts?
+    package var unanswered: Attempts?
     /// Retransmissions of bytes that the destination does not acknowledge. Nil after new bytes.
-    public var unacknowledged: Attempts?
-    public var lastAccepted: CaptureTime?
+    package var unacknowledged: Attempts?
+    package var lastAccepted: CaptureTime?
     /// The port of the failed requests.
-    public var port: UInt16 = 0
+    package var port: UInt16 = 0
     /// Connections that the destination accepted and ended at once. Nil after one has lasted.
     var dropped: Attempts?
     /// Requests in a row that were answered after the timeout of a PING, with the delay of the latest.
@@ -43,7 +43,7 @@ public struct ObservedConnections: Sendable {
     }
 
     /// The failures that show that packets do not reach the destination, although it did not refuse them.
-    public var lost: Attempts? {
+    package var lost: Attempts? {
         // One retransmission is normal. Several over more than a second are not.
         let stalled = [unacknowledged, unanswered].compactMap { $0 }.filter { $0.count > 2 && $0.duration > 1 }
         return stalled.min { $0.first < $1.first }

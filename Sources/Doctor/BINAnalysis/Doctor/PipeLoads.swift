@@ -42,7 +42,7 @@ struct PipeLoads: Sendable {
         loads.compactMap { name, load in load.lasting.map { (name, $0) } }.sorted { $0.name < $1.name }
     }
 
-    mutating func note(_ pipe: Pipe, named name: String, _ link: NodePair, at time: CaptureTime) {
+    mutating func note(_ pipe: PipeEntry, named name: String, _ link: NodePair, at time: CaptureTime) {
         guard [Self.tailDrop, Self.window].contains(pipe.algorithm), pipe.limit > 0,
             loads[name].map({ $0.reports.count < 64 }) ?? (loads.count < ClusterObserver.limit)
         else { return }

@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 import Phrases
 
 /// Reduces the findings of several hosts to one per cause. Each host sees another side of a fault, and so names other rules.

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// The progress of a rolling upgrade, while the servers run different releases.
 package struct UpgradeProgress: Equatable, Sendable {

@@ -1,6 +1,5 @@
-public import BINCapture
-public import BINMessages
-import BINReplica
+package import BINCapture
+package import BINMessages
 package import BINWire
 
 /// A capture in memory, which shows its cluster at any moment.
@@ -10,11 +9,11 @@ package import BINWire
 /// let findings = cluster.picture(at: cluster.period.lowerBound).findings
 /// let contacts = CapturedData(of: cluster).data(at: cluster.period.upperBound).nodes[0].contacts
 /// ```
-public struct CapturedCluster: Sendable {
+package struct CapturedCluster: Sendable {
     /// The time of the first and of the last packet.
-    public let period: ClosedRange<CaptureTime>
-    public let nodes: CaptureNodes
-    public let rates: TrafficRates
+    package let period: ClosedRange<CaptureTime>
+    package let nodes: CaptureNodes
+    package let rates: TrafficRates
     let log: PacketLog
     /// The nodes of which the capture lacks a link.
     let partlySeen: Set<Int32>
@@ -23,7 +22,7 @@ public struct CapturedCluster: Sendable {
     /// - Parameters:
     ///   - files: the files of the capture, in any order. They are merged by time.
     ///   - release: the release of all nodes; nil to detect it.
-    public init(
+    package init(
         _ files: [String], release: Release? = nil, progress: Recording.Progress? = nil
     ) throws(RecordingError) {
         var reader = Reader(release: release)
@@ -44,7 +43,7 @@ public struct CapturedCluster: Sendable {
     }
 
     /// Returns the nodes, links and findings at a time.
-    public func picture(at time: CaptureTime) -> ClusterPicture {
+    package func picture(at time: CaptureTime) -> ClusterPicture {
         var picture = ClusterPicture(at: time)
         if let cluster = observers.state(at: time, in: log)?.cluster() { picture = ClusterPicture(cluster) }
         picture.time = time
@@ -59,7 +58,7 @@ public struct CapturedCluster: Sendable {
     }
 
     /// Returns the history of a user or call.
-    public func story(of subject: Timeline.Subject) -> ClusterStory {
+    package func story(of subject: Timeline.Subject) -> ClusterStory {
         ClusterStory(of: subject, in: nodes, until: period.upperBound) {
             log.replay(from: 0, to: period.upperBound, into: &$0)
         }
@@ -107,7 +106,7 @@ public struct CapturedCluster: Sendable {
 /// The contacts, dialogs and counters of a ``CapturedCluster`` at any moment.
 ///
 /// To create this value takes a second pass over all packets, because it needs to know all nodes.
-public struct CapturedData: Sendable {
+package struct CapturedData: Sendable {
     private let log: PacketLog
     private let states: SinkHistory<CapturedNodeStates>
     private let partlySeen: Set<Int32>
@@ -115,7 +114,7 @@ public struct CapturedData: Sendable {
     /// The maximum memory of all states, in bytes.
     private static let memory = 3 << 30
 
-    public init(of cluster: CapturedCluster) {
+    package init(of cluster: CapturedCluster) {
         log = cluster.log
         partlySeen = cluster.partlySeen
         var current = CapturedNodeStates(of: cluster.nodes.nodes, among: cluster.nodes, in: cluster.period) { _ in }
@@ -129,7 +128,7 @@ public struct CapturedData: Sendable {
         self.states = states
     }
 
-    public func data(at time: CaptureTime) -> ClusterData {
+    package func data(at time: CaptureTime) -> ClusterData {
         var data = states.state(at: time, in: log)?.data(at: time) ?? ClusterData([], counters: [], at: time)
         data.partlySeen = partlySeen
         return data

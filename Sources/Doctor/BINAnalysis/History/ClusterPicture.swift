@@ -1,27 +1,27 @@
-public import BINCapture
-public import BINCluster
-public import BINMessages
+package import BINCapture
+package import BINCluster
+package import BINMessages
 import BINWire
 import ManagementProtocol
 import ServerFacts
 
 /// The nodes of a cluster at one moment, with their links, sharing tags and findings.
-public struct ClusterPicture: Sendable {
-    public struct Node: Sendable {
-        public var id: Int32
+package struct ClusterPicture: Sendable {
+    package struct Node: Sendable {
+        package var id: Int32
         /// The node id or, for OpenSIPS 2.1 and 2.2, the address.
-        public var name: String
-        public var address: String?
+        package var name: String
+        package var address: String?
         /// The releases that fit all packets of the node.
-        public var releases: ReleaseSet
-        public var isRunning: Bool
+        package var releases: ReleaseSet
+        package var isRunning: Bool
         /// The capabilities that the node announced. The value is true if the node has all data of the capability.
-        public var capabilities: [String: Bool] = [:]
+        package var capabilities: [String: Bool] = [:]
     }
 
     /// The links between two nodes, in both directions.
-    public struct Link: Sendable {
-        public enum State: String, Sendable, CaseIterable {
+    package struct Link: Sendable {
+        package enum State: String, Sendable, CaseIterable {
             case up
             /// Only one of the nodes gets answers.
             case oneWay = "one-way"
@@ -29,25 +29,25 @@ public struct ClusterPicture: Sendable {
         }
 
         /// The node with the lower id first.
-        public var pair: NodePair
-        public var state: State
+        package var pair: NodePair
+        package var state: State
         /// The direction in which packets do not arrive, if the other one works.
-        public var broken: NodePair?
+        package var broken: NodePair?
         /// The latest time from a PING to its PONG, in seconds.
-        public var roundTrip: Double?
+        package var roundTrip: Double?
     }
 
     /// A sharing tag, and the nodes on which it is active.
-    public struct Tag: Sendable {
-        public var name: String
-        public var nodes: [Int32]
+    package struct Tag: Sendable {
+        package var name: String
+        package var nodes: [Int32]
     }
 
-    public var time: CaptureTime
-    public var nodes: [Node] = []
-    public var links: [Link] = []
-    public var tags: [Tag] = []
-    public var findings: [Finding] = []
+    package var time: CaptureTime
+    package var nodes: [Node] = []
+    package var links: [Link] = []
+    package var tags: [Tag] = []
+    package var findings: [Finding] = []
     /// The findings that an operator has silenced, or that planned work explains. Only agents have any.
     package var silenced: [SilencedFinding] = []
     /// The findings about tags without an owner that ``findings`` has only as evidence of their cause.
@@ -68,11 +68,11 @@ public struct ClusterPicture: Sendable {
     /// The sharing tags that are active on no node, because several nodes gave them up.
     var idleTags: Set<String> { Set(findings.filter { $0.isOf(.tagActiveNowhere) }.compactMap(\.place.tag)) }
 
-    public init(at time: CaptureTime) { self.time = time }
+    package init(at time: CaptureTime) { self.time = time }
 
     /// Creates the picture of an observed cluster.
     /// - Parameter snapshot: the knowledge of a member, if the cluster is live.
-    public init(_ cluster: ObservedCluster, _ snapshot: ClusterSnapshot? = nil) {
+    package init(_ cluster: ObservedCluster, _ snapshot: ClusterSnapshot? = nil) {
         time = cluster.end
         findings = cluster.findings()
         verdict = cluster.verdict(beside: findings)

@@ -4,15 +4,15 @@ import BINReplica
 import BINWire
 
 /// All events that concern one user or call, on all nodes.
-public struct ClusterStory: Sendable {
+package struct ClusterStory: Sendable {
     /// The events, oldest first.
-    public private(set) var entries: [Timeline.Entry] = []
+    package private(set) var entries: [Timeline.Entry] = []
     /// Whether there were more events than ``limit``. The oldest ones are then missing.
-    public private(set) var isCut = false
+    package private(set) var isCut = false
     private let isFromMember: Bool
 
     /// The maximum number of events.
-    public static let limit = 1000
+    package static let limit = 1000
 
     /// - Parameters:
     ///   - isFromMember: whether the packets are those of a ``MemberHistory``, whose syncs are left out.

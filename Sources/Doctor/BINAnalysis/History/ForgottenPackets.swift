@@ -1,16 +1,16 @@
-public import BINCapture
+package import BINCapture
 import BINMessages
 import BINWire
 
 /// Packets that have left the memory of a ``MemberHistory``, to be kept in a file.
-public struct ForgottenPackets: Sendable {
+package struct ForgottenPackets: Sendable {
     let segment: PacketLog.Segment
 
     /// The time of the latest packet before these.
-    public var start: CaptureTime { segment.start }
+    package var start: CaptureTime { segment.start }
 
     /// The packets, each after its time, sender, framing and length.
-    public var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var output: [UInt8] = []
         output.reserveCapacity(segment.bytes.count + segment.entries.count * ForgottenPackets.headSize)
         let packets = segment.bytes.span.bytes
@@ -60,7 +60,7 @@ public struct ForgottenPackets: Sendable {
 }
 
 /// The data of a live cluster at a time that has left the memory, rebuilt from its packets.
-public struct ForgottenData: Sendable {
+package struct ForgottenData: Sendable {
     private var current: NodeCopies
     /// The address of the member that received the packets.
     private let address: IPEndpoint
@@ -72,9 +72,9 @@ public struct ForgottenData: Sendable {
 
     /// Applies the packets up to a time.
     /// - Parameter bytes: a value of ``ForgottenPackets/bytes``.
-    public mutating func read(_ bytes: [UInt8], to end: CaptureTime) {
+    package mutating func read(_ bytes: [UInt8], to end: CaptureTime) {
         ForgottenPackets.replay(bytes, at: address, to: end, into: &current)
     }
 
-    public func data(at time: CaptureTime) -> ClusterData { current.data(at: time) }
+    package func data(at time: CaptureTime) -> ClusterData { current.data(at: time) }
 }

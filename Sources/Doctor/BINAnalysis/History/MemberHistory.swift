@@ -1,24 +1,24 @@
-public import BINCapture
-public import BINMessages
+package import BINCapture
+package import BINMessages
 package import BINReplica
-public import BINWire
+package import BINWire
 
 /// The recent past of a live cluster, as one of its members sees it.
 ///
 /// The memory is limited: the oldest packets are forgotten first. If the records alone need more, only the latest ones are known.
-public struct MemberHistory: Sendable {
+package struct MemberHistory: Sendable {
     /// A change of a contact or dialog that a node reported.
-    public struct Change: Sendable {
-        public var time: CaptureTime
+    package struct Change: Sendable {
+        package var time: CaptureTime
         /// The node that reported the change.
-        public var node: Int32
-        public var kind: MessageKind
-        public var fields: [FieldNode]
+        package var node: Int32
+        package var kind: MessageKind
+        package var fields: [FieldNode]
         /// The bytes of the packet. The texts in ``fields`` are ranges of these bytes.
-        public var bytes: [UInt8]
+        package var bytes: [UInt8]
     }
 
-    public private(set) var rates = TrafficRates()
+    package private(set) var rates = TrafficRates()
     private var log = PacketLog()
     private var current: NodeCopies
     private var states = SinkHistory<NodeCopies>()
@@ -27,7 +27,7 @@ public struct MemberHistory: Sendable {
     /// The segment of the log for which ``keepState(isNew:)`` was called last.
     private var lastSegment = -1
     /// Whether packets that leave the memory are kept for ``takeForgotten()``.
-    public var keepsForgotten = false
+    package var keepsForgotten = false
     /// The time before which the records were too large to keep; the distant future while they are.
     private var recordsSince: CaptureTime?
     private var forgotten: [PacketLog.Segment] = []
@@ -46,7 +46,7 @@ public struct MemberHistory: Sendable {
     ///   - address: the address of the member.
     ///   - release: the release of all nodes; nil to detect it.
     ///   - memory: the maximum number of bytes for packets and earlier states.
-    public init(at address: IPEndpoint, release: Release? = nil, memory: Int = 1 << 30, since time: CaptureTime) {
+    package init(at address: IPEndpoint, release: Release? = nil, memory: Int = 1 << 30, since time: CaptureTime) {
         self.address = address
         current = NodeCopies(release: release, isWatched: true)
         begin = time
@@ -54,7 +54,7 @@ public struct MemberHistory: Sendable {
     }
 
     /// The time from which the state of the cluster is known.
-    public var start: CaptureTime { max(begin, log.removed > 0 ? log.segments.first?.start ?? begin : begin) }
+    package var start: CaptureTime { max(begin, log.removed > 0 ? log.segments.first?.start ?? begin : begin) }
 
     /// The approximate memory of packets and earlier states, in bytes. States share what did not change.
     var memory: Int { log.bytes + states.states.reduce(0) { $0 + $1.sink.size } }
@@ -81,7 +81,7 @@ public struct MemberHistory: Sendable {
 
     /// Records a packet that the member received.
     /// - Parameter source: the address from which it came.
-    public mutating func receive(
+    package mutating func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: IPAddress, at time: CaptureTime
     ) {
         let origin = PacketOrigin(
@@ -148,7 +148,7 @@ public struct MemberHistory: Sendable {
     }
 
     /// Records the nodes, links and findings.
-    public mutating func note(_ picture: ClusterPicture) {
+    package mutating func note(_ picture: ClusterPicture) {
         // Keeps the whole period with a lower resolution.
         if pictures.count == MemberHistory.pictureLimit {
             pictures = stride(from: 0, to: pictures.count, by: 2).map { pictures[$0] }
@@ -163,23 +163,23 @@ public struct MemberHistory: Sendable {
     }
 
     /// Whether changes of contacts and dialogs are kept for ``takeChanges()``.
-    public var recordsChanges: Bool {
+    package var recordsChanges: Bool {
         get { current.recordsChanges }
         set { current.recordsChanges = newValue }
     }
 
     /// Returns the changes since the last call.
-    public mutating func takeChanges() -> [Change] { exchange(&current.changes, with: []) }
+    package mutating func takeChanges() -> [Change] { exchange(&current.changes, with: []) }
 
     /// Returns the packets that have left the memory since the last call.
-    public mutating func takeForgotten() -> [ForgottenPackets] {
+    package mutating func takeForgotten() -> [ForgottenPackets] {
         exchange(&forgotten, with: []).map { ForgottenPackets(segment: $0) }
     }
 
     // MARK: State at a time
 
     /// Returns the nodes, links and findings at a time; by default the latest ones.
-    public func picture(at time: CaptureTime?) -> ClusterPicture {
+    package func picture(at time: CaptureTime?) -> ClusterPicture {
         let known = time.map { time in pictures.last { $0.time <= time } ?? pictures.first } ?? pictures.last
         return known ?? ClusterPicture(at: time ?? begin)
     }
@@ -189,20 +189,20 @@ public struct MemberHistory: Sendable {
 
     /// Returns the contacts, dialogs and counters at a time; no nodes if their records were too large to keep.
     /// - Parameter now: the current time, if the latest state is wanted.
-    public func data(at time: CaptureTime?, now: CaptureTime) -> ClusterData {
+    package func data(at time: CaptureTime?, now: CaptureTime) -> ClusterData {
         guard let time else { return present.data(at: now) }
         guard hasRecords(at: time) else { return ClusterData([], at: time) }
         return (states.state(at: time, in: log) ?? present).data(at: time)
     }
 
     /// Returns an empty state, to be filled with packets that have left the memory.
-    public func forgottenData() -> ForgottenData {
+    package func forgottenData() -> ForgottenData {
         ForgottenData(release: current.nodes.interpreter.forcedRelease, at: address)
     }
 
     /// Returns the history of a user or call, without the syncs that the member received.
     /// - Parameter forEachForgotten: passes on the ``ForgottenPackets/bytes`` of the time before ``start``, oldest first.
-    public func story<Failure>(
+    package func story<Failure>(
         of subject: Timeline.Subject, _ forEachForgotten: (_ body: ([UInt8]) -> Void) throws(Failure) -> Void
     ) throws(Failure) -> ClusterStory {
         // Records also expire while no packet arrives.

@@ -1,16 +1,16 @@
-public import BINCapture
-public import BINWire
+package import BINCapture
+package import BINWire
 
 /// The number of packets of each capability over time.
 ///
 /// All intervals have the same length. It doubles when there are too many of them.
-public struct TrafficRates: PacketSink, Sendable {
+package struct TrafficRates: PacketSink, Sendable {
     /// The beginning of the first interval; nil before the first packet.
-    public private(set) var start: CaptureTime?
+    package private(set) var start: CaptureTime?
     /// The length of an interval in nanoseconds.
-    public private(set) var interval: Int64 = 10_000_000
+    package private(set) var interval: Int64 = 10_000_000
     /// The number of packets in each interval, by capability. Later intervals without packets can be missing.
-    public private(set) var packets: [String: [Int]] = [:]
+    package private(set) var packets: [String: [Int]] = [:]
     private var lastName: (bytes: [UInt8], name: String) = ([], "")
 
     private static let intervalLimit = 256
@@ -18,9 +18,9 @@ public struct TrafficRates: PacketSink, Sendable {
     /// The seconds before and after a moment that count for its rate. Servers send PINGs every 4 seconds.
     private static let reach = 10.0...30.0
 
-    public init() {}
+    package init() {}
 
-    public mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+    package mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         start = start ?? origin.time
         let time = elapsed(until: origin.time)
         while time / interval >= TrafficRates.intervalLimit { merge() }

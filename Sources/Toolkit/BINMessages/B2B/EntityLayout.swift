@@ -1,8 +1,6 @@
-import BINWire
-
 /// The layouts of packets about back-to-back entities (Spec/b2b.md). They differ in the last fields, which a module
 /// such as b2b_logic appends.
-public enum EntityLayout: UInt8, WireLayout, Comparable {
+package enum EntityLayout: UInt8, WireLayout, Comparable {
     /// B2B-A, 3.1.0–3.1.13: b2b_logic sends the state of the scenario, but not that of the bridge.
     case a
     /// B2B-B, 3.1.14 to the end of 3.1: b2b_logic combines the states of scenario and bridge in one number.
@@ -25,11 +23,11 @@ public enum EntityLayout: UInt8, WireLayout, Comparable {
     case j
 
     /// All layouts. Of the two in 3.2, the more common one (D) comes first, because the first one is the default.
-    public static let allCases: [EntityLayout] = [.a, .b, .d, .c, .e, .f, .g, .h, .i, .j]
+    package static let allCases: [EntityLayout] = [.a, .b, .d, .c, .e, .f, .g, .h, .i, .j]
 
-    public var name: String { lettered("B2B-") }
+    package var name: String { lettered("B2B-") }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(3, 1, 0...13))
         case .b: ReleaseSet(.series(3, 1, 14...))

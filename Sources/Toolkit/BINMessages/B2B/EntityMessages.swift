@@ -1,100 +1,100 @@
-public import BINWire
+package import BINWire
 
 /// The message that announces a new back-to-back entity (Spec/b2b.md, type 1).
-public struct EntityCreate: Message {
-    public static let name: StaticString = "REPL_ENTITY_CREATE"
+package struct EntityCreate: Message {
+    package static let name: StaticString = "REPL_ENTITY_CREATE"
 
-    public var entity = EntityState()
-    public var tail = EntityTail()
+    package var entity = EntityState()
+    package var tail = EntityTail()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 1) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try entity.fields(&visitor, in: layout)
         try tail.createFields(&visitor, in: layout, of: entity.moduleName)
     }
 
-    public func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
         entity.isPlausible
             && tail.isPlausible(in: layout, of: entity.moduleName, kinds: [1, 3], source: source)
     }
 }
 
 /// The message that announces a change to a back-to-back entity (Spec/b2b.md, type 2).
-public struct EntityUpdate: Message {
-    public static let name: StaticString = "REPL_ENTITY_UPDATE"
+package struct EntityUpdate: Message {
+    package static let name: StaticString = "REPL_ENTITY_UPDATE"
 
-    public var entity = EntityState()
-    public var tail = EntityTail()
+    package var entity = EntityState()
+    package var tail = EntityTail()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try entity.fields(&visitor, in: layout)
         try tail.updateFields(&visitor, in: layout, of: entity.moduleName)
     }
 
-    public func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
         entity.isPlausible
             && tail.isPlausible(in: layout, of: entity.moduleName, kinds: [2, 3], source: source)
     }
 }
 
 /// The message that replaces the key that the owning module uses for an entity (Spec/b2b.md, type 3).
-public struct EntityParameterUpdate: Message {
-    public static let name: StaticString = "REPL_ENTITY_PARAM_UPDATE"
+package struct EntityParameterUpdate: Message {
+    package static let name: StaticString = "REPL_ENTITY_PARAM_UPDATE"
 
-    public var key = EntityKey()
+    package var key = EntityKey()
     /// The key that the owning module, such as b2b_logic, uses for the entity. Before 3.3, it has at most 21 bytes.
-    public var logicKey = Text()
+    package var logicKey = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 3) }
+    package static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 3) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try key.fields(&visitor, in: layout)
         try visitor.text("logicKey", &logicKey, .plain, "new key of the upper module")
     }
 
-    public func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool { key.isPlausible }
+    package func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool { key.isPlausible }
 }
 
 /// The message that announces that the INVITE of a back-to-back entity was acknowledged (Spec/b2b.md, type 4).
-public struct EntityAcknowledge: Message {
-    public static let name: StaticString = "REPL_ENTITY_ACK"
+package struct EntityAcknowledge: Message {
+    package static let name: StaticString = "REPL_ENTITY_ACK"
 
-    public var entity = EntityState()
-    public var tail = EntityTail()
+    package var entity = EntityState()
+    package var tail = EntityTail()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 4) }
+    package static func identity(in layout: EntityLayout) -> MessageIdentity? { layout.identity(type: 4) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try entity.fields(&visitor, in: layout)
         try tail.acknowledgeFields(&visitor, in: layout, of: entity.moduleName)
     }
 
-    public func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: EntityLayout, source: RawSpan) -> Bool {
         entity.isPlausible
             && tail.isPlausible(in: layout, of: entity.moduleName, kinds: [2, 3], source: source)
     }
 }
 
 /// The content of a sync chunk: one entity, with the same fields as ``EntityCreate`` (Spec/b2b.md, sync).
-public struct EntitySyncChunk: SingleGroupMessage {
-    public static let name: StaticString = "sync-chunk"
+package struct EntitySyncChunk: SingleGroupMessage {
+    package static let name: StaticString = "sync-chunk"
 
-    public var content = EntityCreate()
+    package var content = EntityCreate()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: EntityLayout) -> MessageIdentity? {
+    package static func identity(in layout: EntityLayout) -> MessageIdentity? {
         .chunk("b2be-entities-repl", version: 1)
     }
 }

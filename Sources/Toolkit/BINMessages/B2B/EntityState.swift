@@ -1,35 +1,35 @@
-public import BINWire
+package import BINWire
 
 /// A back-to-back entity: one leg of a call through a back-to-back user agent (B2BUA).
-public struct EntityState: FieldGroup, Hashable {
-    public var key = EntityKey()
-    public var requestURI = Text()
-    public var fromURI = Text()
-    public var fromName = Text()
-    public var toURI = Text()
-    public var toName = Text()
-    public var callerRouteSet = Text()
-    public var calleeRouteSet = Text()
+package struct EntityState: FieldGroup, Hashable {
+    package var key = EntityKey()
+    package var requestURI = Text()
+    package var fromURI = Text()
+    package var fromName = Text()
+    package var toURI = Text()
+    package var toName = Text()
+    package var callerRouteSet = Text()
+    package var calleeRouteSet = Text()
     /// The socket from which the entity sends: its tag if it has one, otherwise `proto:host:port`.
-    public var socket = Text()
-    public var logicKey = Text()
-    public var moduleName = Text()
-    public var state: Int32 = 0
-    public var callerCSeq: Int32 = 0
-    public var calleeCSeq: Int32 = 0
-    public var lastMethod: Int32 = 0
-    public var lastReplyCode: Int32 = 0
-    public var lastInviteCSeq: Int32 = 0
-    public var callerContact = Text()
-    public var calleeContact = Text()
-    public var legTag = Text()
-    public var legCSeq: Int32 = 0
-    public var legContact = Text()
-    public var legRouteSet = Text()
+    package var socket = Text()
+    package var logicKey = Text()
+    package var moduleName = Text()
+    package var state: Int32 = 0
+    package var callerCSeq: Int32 = 0
+    package var calleeCSeq: Int32 = 0
+    package var lastMethod: Int32 = 0
+    package var lastReplyCode: Int32 = 0
+    package var lastInviteCSeq: Int32 = 0
+    package var callerContact = Text()
+    package var calleeContact = Text()
+    package var legTag = Text()
+    package var legCSeq: Int32 = 0
+    package var legContact = Text()
+    package var legRouteSet = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try key.fields(&visitor, in: layout)
         try visitor.text("ruri", &requestURI, .uri, "request URI")
         try visitor.text("fromUri", &fromURI, .uri, "From URI")
@@ -62,15 +62,15 @@ public struct EntityState: FieldGroup, Hashable {
 }
 
 /// The type and key of an entity. Every packet about the entity begins with them.
-public struct EntityKey: FieldGroup, Hashable {
-    public var type: Int32 = 0
-    public var callerTag = Text()
-    public var calleeTag = Text()
-    public var callID = Text()
+package struct EntityKey: FieldGroup, Hashable {
+    package var type: Int32 = 0
+    package var callerTag = Text()
+    package var calleeTag = Text()
+    package var callID = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try visitor.integer("entityType", &type, .entityType, "type of the entity: 0 server, 1 client")
         try visitor.text("tag0", &callerTag, .plain, "tag of the caller's side")
         try visitor.text("tag1", &calleeTag, .plain, "tag of the callee's side, the key of a server entity")

@@ -1,19 +1,19 @@
 import BINWire
 
 /// The last fields of a packet about an entity, appended by the module that owns the entity (Spec/b2b.md, tails).
-public struct EntityTail: Sendable {
+package struct EntityTail: Sendable {
     /// Whether the owning module appended fields. It appends none if it does not handle the event (BB-12).
-    public var isPresent = false
-    public var logic = LogicTail()
-    public var media = MediaTail()
-    public var demuxServer = DemuxServerTail()
-    public var demuxClient = DemuxClientTail()
+    package var isPresent = false
+    package var logic = LogicTail()
+    package var media = MediaTail()
+    package var demuxServer = DemuxServerTail()
+    package var demuxClient = DemuxClientTail()
     /// The recording session that siprec appends in 3.5.
-    public var recording = SiprecSession()
+    package var recording = SiprecSession()
     /// The recording sessions that siprec appends in 3.6 and later.
-    public var recordings = SiprecContext()
+    package var recordings = SiprecContext()
 
-    public init() {}
+    package init() {}
 
     /// Visits the fields that the owning module appends when an entity is created or synced.
     mutating func createFields(

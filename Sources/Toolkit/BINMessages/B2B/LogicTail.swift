@@ -1,36 +1,36 @@
-public import BINWire
+package import BINWire
 
 /// The state of a bridged call (*tuple*) that b2b_logic appends to packets about its entities (Spec/b2b.md, b2b_logic).
-public struct LogicTail: Hashable, Sendable {
+package struct LogicTail: Hashable, Sendable {
     /// The kind of fields that follow: 0 none, 1 a new tuple, 2 an update of the tuple, 3 only ``values``.
-    public var tupleInfo: Int32 = 0
-    public var scenarioID = Text()
+    package var tupleInfo: Int32 = 0
+    package var scenarioID = Text()
     /// The parameters of the scenario. Sent up to 3.1, and by 3.2 with scenarios in XML.
-    public var parameters = ScenarioParameters()
+    package var parameters = ScenarioParameters()
     /// The session description of the bridged call. Sent up to 3.3.
-    public var sdp = Text()
-    public var extraHeaders = Text()
+    package var sdp = Text()
+    package var extraHeaders = Text()
     /// The state of the scenario (B2B-A, B2B-C), of the bridge (B2B-D and later), or of both (B2B-B).
-    public var state: Int32 = 0
+    package var state: Int32 = 0
     /// The next state of the scenario. Sent up to 3.1, and by 3.2 with scenarios in XML.
-    public var nextState: Int32 = 0
-    public var lifetime: Int32 = 0
-    public var values: [ContextValue] = []
+    package var nextState: Int32 = 0
+    package var lifetime: Int32 = 0
+    package var values: [ContextValue] = []
     /// Whether ``place`` is present. It is missing if the entity no longer belongs to the bridged call.
-    public var hasPlace = false
-    public var place = EntityPlace()
+    package var hasPlace = false
+    package var place = EntityPlace()
 
-    public struct ScenarioParameters: Hashable, Sendable {
-        public var first = Text()
-        public var second = Text()
-        public var third = Text()
-        public var fourth = Text()
-        public var fifth = Text()
+    package struct ScenarioParameters: Hashable, Sendable {
+        package var first = Text()
+        package var second = Text()
+        package var third = Text()
+        package var fourth = Text()
+        package var fifth = Text()
 
-        public init() {}
+        package init() {}
     }
 
-    public init() {}
+    package init() {}
 
     mutating func createFields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try infoField(&visitor)
@@ -136,40 +136,40 @@ extension Text {
 }
 
 /// A named value that the script stored for a bridged call.
-public struct ContextValue: FieldGroup, Hashable {
-    public var name = Text()
-    public var value = Text()
+package struct ContextValue: FieldGroup, Hashable {
+    package var name = Text()
+    package var value = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try visitor.text("name", &name, .plain, "name of the value")
         try visitor.text("value", &value, .plain, "value")
     }
 }
 
 /// The data about one of the two entities of a bridged call.
-public struct EntityPlace: Hashable, Sendable {
-    public var scenarioID = Text()
-    public var toURI = Text()
+package struct EntityPlace: Hashable, Sendable {
+    package var scenarioID = Text()
+    package var toURI = Text()
     /// The URI of the outbound proxy. Sent by 3.3 and later, and by 3.2 with scenarios in the script.
-    public var proxy = Text()
-    public var fromURI = Text()
-    public var fromName = Text()
-    public var headers = Text()
+    package var proxy = Text()
+    package var fromURI = Text()
+    package var fromName = Text()
+    package var headers = Text()
     /// The incoming session description in B2B-G and B2B-J, otherwise the outgoing one. Sent by 3.4 and later.
-    public var firstSDP = Text()
-    public var callID = Text()
-    public var fromTag = Text()
-    public var toTag = Text()
+    package var firstSDP = Text()
+    package var callID = Text()
+    package var fromTag = Text()
+    package var toTag = Text()
     /// The outgoing session description. Sent by 3.4 and later.
-    public var outgoingSDP = Text()
-    public var startTime: Int32 = 0
-    public var setupTime: Int32 = 0
-    public var callTime: Int32 = 0
-    public var number: Int32 = 0
+    package var outgoingSDP = Text()
+    package var startTime: Int32 = 0
+    package var setupTime: Int32 = 0
+    package var callTime: Int32 = 0
+    package var number: Int32 = 0
 
-    public init() {}
+    package init() {}
 
     mutating func createFields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try visitor.text("entityScenarioId", &scenarioID, .plain, "id of the entity in the scenario")

@@ -1,27 +1,27 @@
-public import BINWire
+package import BINWire
 
 /// The media session that media_exchange appends to packets about its entities (Spec/b2b.md, media_exchange).
-public struct MediaTail: Hashable, Sendable {
-    public var callID = Text()
-    public var leg: Int32 = 0
-    public var kind: Int32 = 0
-    public var noHold: Int32 = 0
+package struct MediaTail: Hashable, Sendable {
+    package var callID = Text()
+    package var leg: Int32 = 0
+    package var kind: Int32 = 0
+    package var noHold: Int32 = 0
     /// Whether an update describes a media fork. This replaces ``kind``, which updates do not contain.
-    public var isForkUpdate = false
+    package var isForkUpdate = false
     /// The media forks of the session. Sent up to 3.2.
-    public var forks: [MediaFork] = []
+    package var forks: [MediaFork] = []
     /// The forks whose destination changed. Sent up to 3.2.
-    public var changedForks: [MediaForkDestination] = []
+    package var changedForks: [MediaForkDestination] = []
     /// The flags of the media copy. Sent by 3.3 and later.
-    public var copyFlags: Int32 = 0
+    package var copyFlags: Int32 = 0
     /// The copied streams, one bit per stream. Sent by 3.3 and later.
-    public var streams: Int32 = 0
+    package var streams: Int32 = 0
     /// The paused streams, one bit per stream. Sent by 3.3 and later.
-    public var paused: Int32 = 0
+    package var paused: Int32 = 0
     /// The name of the media instance. Sent by 3.6 and later.
-    public var instance = Text()
+    package var instance = Text()
 
-    public init() {}
+    package init() {}
 
     mutating func createFields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try keyFields(&visitor)
@@ -94,14 +94,14 @@ public struct MediaTail: Hashable, Sendable {
 }
 
 /// A media stream that is copied to another destination (up to 3.2).
-public struct MediaFork: FieldGroup, Hashable {
-    public var leg: Int32 = 0
-    public var callIndex: Int32 = 0
-    public var destination = MediaForkDestination()
+package struct MediaFork: FieldGroup, Hashable {
+    package var leg: Int32 = 0
+    package var callIndex: Int32 = 0
+    package var destination = MediaForkDestination()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try visitor.integer("dlgLeg", &leg, .plain, "leg of the dialog")
         try visitor.integer("medianum", &callIndex, .plain, "number of the stream in the call")
         try destination.fields(&visitor, in: layout)
@@ -109,15 +109,15 @@ public struct MediaFork: FieldGroup, Hashable {
 }
 
 /// The destination of a ``MediaFork`` (up to 3.2).
-public struct MediaForkDestination: FieldGroup, Hashable {
-    public var forkIndex: Int32 = 0
-    public var state: Int32 = 0
-    public var address = Text()
-    public var port = Text()
+package struct MediaForkDestination: FieldGroup, Hashable {
+    package var forkIndex: Int32 = 0
+    package var state: Int32 = 0
+    package var address = Text()
+    package var port = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: EntityLayout) throws(WireError) {
         try visitor.integer("forkMedianum", &forkIndex, .plain, "number of the stream in the fork")
         try visitor.integer("state", &state, .forkState, "state of the fork: 0 on, 1 off")
         try visitor.text("ip", &address, .plain, "address of the destination")

@@ -1,16 +1,16 @@
-public import BINWire
+package import BINWire
 
 /// The layouts of the key-value store cachedb_local (Spec/cachedb_local.md).
-public enum CachedbLocalLayout: UInt8, WireLayout {
+package enum CachedbLocalLayout: UInt8, WireLayout {
     /// CDB-A, 3.0, 3.1.0–3.1.12, 3.2.0–3.2.9, 3.3.0–3.3.2: sync chunks have the expiry in seconds since the sender
     /// started.
     case a
     /// CDB-B, all later releases: sync chunks have the remaining lifetime.
     case b
 
-    public var name: String { lettered("CDB-") }
+    package var name: String { lettered("CDB-") }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(3, 0), .series(3, 1, 0...12), .series(3, 2, 0...9), .series(3, 3, 0...2))
         case .b:
@@ -25,20 +25,20 @@ public enum CachedbLocalLayout: UInt8, WireLayout {
 }
 
 /// The message that stores an entry in the cache (Spec/cachedb_local.md, type 1).
-public struct CacheInsert: Message {
-    public static let name: StaticString = "REPL_CACHE_INSERT"
+package struct CacheInsert: Message {
+    package static let name: StaticString = "REPL_CACHE_INSERT"
 
     /// The name of the cache collection; `default` if none is configured.
-    public var collection = Text()
-    public var key = Text()
-    public var value = Text()
-    public var expires: Int32 = 0
+    package var collection = Text()
+    package var key = Text()
+    package var value = Text()
+    package var expires: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? { layout.identity(type: 1) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
         try visitor.text("collection", &collection, .plain, "name of the collection")
         try visitor.text("attr", &key, .plain, "key of the entry")
         try visitor.text("value", &value, .plain, "value of the entry; integers in decimal")
@@ -47,39 +47,39 @@ public struct CacheInsert: Message {
 }
 
 /// The message that removes an entry from the cache (Spec/cachedb_local.md, type 2).
-public struct CacheRemove: Message {
-    public static let name: StaticString = "REPL_CACHE_REMOVE"
+package struct CacheRemove: Message {
+    package static let name: StaticString = "REPL_CACHE_REMOVE"
 
-    public var collection = Text()
-    public var key = Text()
+    package var collection = Text()
+    package var key = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? { layout.identity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
         try visitor.text("collection", &collection, .plain, "name of the collection")
         try visitor.text("attr", &key, .plain, "key of the entry")
     }
 }
 
 /// The content of a sync chunk: one entry of the cache (Spec/cachedb_local.md, sync).
-public struct CacheSyncChunk: Message {
-    public static let name: StaticString = "sync-chunk"
+package struct CacheSyncChunk: Message {
+    package static let name: StaticString = "sync-chunk"
 
-    public var collection = Text()
-    public var key = Text()
-    public var value = Text()
+    package var collection = Text()
+    package var key = Text()
+    package var value = Text()
     /// The expiry, in seconds after the start of the sender (CDB-A) or after the sync (CDB-B); 0 for none.
-    public var expires: Int32 = 0
+    package var expires: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? {
+    package static func identity(in layout: CachedbLocalLayout) -> MessageIdentity? {
         .chunk("cachedb-local-repl", version: 1)
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: CachedbLocalLayout) throws(WireError) {
         try visitor.text("collection", &collection, .plain, "name of the collection")
         try visitor.text("attr", &key, .plain, "key of the entry")
         try visitor.text("value", &value, .plain, "value of the entry; integers in decimal")

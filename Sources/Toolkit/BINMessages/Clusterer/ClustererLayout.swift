@@ -1,9 +1,7 @@
-import BINWire
-
 /// The variants of the clusterer protocol (Spec/clusterer.md, dialects).
 ///
 /// Each combines a dialect (a set of messages with their numbers) with a form of sync packets and capability updates.
-public enum ClustererLayout: UInt8, WireLayout, Comparable {
+package enum ClustererLayout: UInt8, WireLayout, Comparable {
     /// Dialect A: 2.3.
     case a
     /// Dialect B, sync v1: 2.4.0–2.4.6.
@@ -23,9 +21,9 @@ public enum ClustererLayout: UInt8, WireLayout, Comparable {
     /// Dialect C with sequenced capability updates, sync v3: 3.3 and later.
     case cSync3
 
-    public var name: String { self == .a ? "CL-A" : isDialectC ? "CL-C" : "CL-B" }
+    package var name: String { self == .a ? "CL-A" : isDialectC ? "CL-C" : "CL-B" }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(2, 3))
         case .bSync1: ReleaseSet(.series(2, 4, 0...6))
@@ -73,16 +71,16 @@ public enum ClustererLayout: UInt8, WireLayout, Comparable {
 
 extension Message where Layout == ClustererLayout {
     /// Returns `layout` for every version, because receivers check the version of SYNC and SYNC_END only.
-    public static func reading(version: Int16?, in layout: ClustererLayout) -> ClustererLayout? { layout }
+    package static func reading(version: Int16?, in layout: ClustererLayout) -> ClustererLayout? { layout }
 }
 
 /// The limits that receivers of the clusterer protocol enforce (Spec/receiver.md).
-public enum ClustererLimits {
+package enum ClustererLimits {
     /// The maximum number of nodes in a cluster, and therefore in any list of nodes.
-    public static let nodes: Int32 = 128
+    package static let nodes: Int32 = 128
     /// The maximum number of nodes in the path of a flooded packet. A node forwards a packet if the path has at most 25
     /// nodes, and adds itself to the path.
-    public static let path: Int32 = 26
-    public static let capabilities: Int32 = 64
-    public static let parameters: Int32 = 20
+    package static let path: Int32 = 26
+    package static let capabilities: Int32 = 64
+    package static let parameters: Int32 = 20
 }

@@ -1,58 +1,58 @@
-public import BINWire
+package import BINWire
 
 /// A request to join the cluster (Spec/clusterer.md, dialect A; 2.3 only).
-public struct JoinRequest: Message {
-    public static let name: StaticString = "JOIN_REQUEST"
+package struct JoinRequest: Message {
+    package static let name: StaticString = "JOIN_REQUEST"
 
-    public var origin = ClustererOrigin()
+    package var origin = ClustererOrigin()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? {
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? {
         layout == .a ? layout.internalIdentity(type: 5) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
     }
 }
 
 /// The permission to join the cluster (Spec/clusterer.md, dialect A; 2.3 only).
-public struct JoinAccept: Message {
-    public static let name: StaticString = "JOIN_ACCEPT"
+package struct JoinAccept: Message {
+    package static let name: StaticString = "JOIN_ACCEPT"
 
-    public var origin = ClustererOrigin()
+    package var origin = ClustererOrigin()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? {
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? {
         layout == .a ? layout.internalIdentity(type: 6) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
     }
 }
 
 /// The description of a node that has joined (Spec/clusterer.md, dialect A; 2.3 only).
-public struct JoinConfirm: Message {
-    public static let name: StaticString = "JOIN_CONFIRM"
+package struct JoinConfirm: Message {
+    package static let name: StaticString = "JOIN_CONFIRM"
 
-    public var origin = ClustererOrigin()
-    public var description = Text()
-    public var properties = NodeProperties()
-    public var linkStateSequence: Int32 = 0
-    public var topologySequence: Int32 = 0
-    public var isOriginalSource: Int32 = 0
-    public var path = FloodPath()
+    package var origin = ClustererOrigin()
+    package var description = Text()
+    package var properties = NodeProperties()
+    package var linkStateSequence: Int32 = 0
+    package var topologySequence: Int32 = 0
+    package var isOriginalSource: Int32 = 0
+    package var path = FloodPath()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? {
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? {
         layout == .a ? layout.internalIdentity(type: 7) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         try visitor.text("description", &description, .plain, "description of the node, free text")
         try properties.fields(&visitor, in: layout)
@@ -67,19 +67,19 @@ public struct JoinConfirm: Message {
 }
 
 /// The links of all nodes, sent to a node that joins (Spec/clusterer.md, dialect A; 2.3 only).
-public struct TopologyDescription: Message {
-    public static let name: StaticString = "TOP_DESCRIPTION"
+package struct TopologyDescription: Message {
+    package static let name: StaticString = "TOP_DESCRIPTION"
 
-    public var origin = ClustererOrigin()
-    public var nodes: [NodeLinks] = []
+    package var origin = ClustererOrigin()
+    package var nodes: [NodeLinks] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? {
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? {
         layout == .a ? layout.internalIdentity(type: 8) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         try visitor.records(
             "nodes", &nodes, countedBy: "noNodes", atMost: ClustererLimits.nodes, in: layout,
@@ -87,13 +87,13 @@ public struct TopologyDescription: Message {
     }
 }
 
-public struct NodeLinks: FieldGroup, Hashable {
-    public var node: Int32 = 0
-    public var neighbours: [Int32] = []
+package struct NodeLinks: FieldGroup, Hashable {
+    package var node: Int32 = 0
+    package var neighbours: [Int32] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try visitor.integer("nodeId", &node, .node, "id of the node")
         try visitor.integers(
             "neigh", &neighbours, countedBy: "noNeigh", atMost: ClustererLimits.nodes, .node,

@@ -1,25 +1,25 @@
-public import BINWire
+package import BINWire
 
 /// The first fields of every internal packet of the clusterer: the cluster, and the node that created the packet.
-public struct ClustererOrigin: FieldGroup, Hashable {
-    public var cluster: Int32 = 0
-    public var source: Int32 = 0
+package struct ClustererOrigin: FieldGroup, Hashable {
+    package var cluster: Int32 = 0
+    package var source: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try visitor.integer("clusterId", &cluster, .cluster, "id of the cluster")
         try visitor.integer("sourceNodeId", &source, .node, "node that created the packet; forwarders keep it")
     }
 }
 
 /// The nodes that a flooded packet has passed, sent as its last field (Spec/clusterer.md, flooding).
-public struct FloodPath: FieldGroup, Hashable {
-    public var nodes: [Int32] = []
+package struct FloodPath: FieldGroup, Hashable {
+    package var nodes: [Int32] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try visitor.integers(
             "path", &nodes, countedBy: "pathLen", atMost: ClustererLimits.path, .node,
             "nodes that the packet has passed, the originator first")
@@ -37,18 +37,18 @@ public struct FloodPath: FieldGroup, Hashable {
 }
 
 /// A probe of a link, answered by ``Pong`` (Spec/clusterer.md, PING).
-public struct Ping: Message {
-    public static let name: StaticString = "PING"
+package struct Ping: Message {
+    package static let name: StaticString = "PING"
 
-    public var origin = ClustererOrigin()
+    package var origin = ClustererOrigin()
     /// Whether the ``Pong`` should list all nodes that its sender knows. Sent by 2.4 and later.
-    public var requestsNodeList: Int32 = 0
+    package var requestsNodeList: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 0) }
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 0) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         if layout > .a {
             try visitor.integer("reqNodeList", &requestsNodeList, .boolean, "1 asks for the list of known nodes")
@@ -57,18 +57,18 @@ public struct Ping: Message {
 }
 
 /// The answer to ``Ping`` (Spec/clusterer.md, PONG).
-public struct Pong: Message {
-    public static let name: StaticString = "PONG"
+package struct Pong: Message {
+    package static let name: StaticString = "PONG"
 
-    public var origin = ClustererOrigin()
+    package var origin = ClustererOrigin()
     /// The other nodes that the sender knows, if the ``Ping`` asked for them. Sent by 2.4 and later.
-    public var nodes: [Int32] = []
+    package var nodes: [Int32] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 1) }
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 1) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         if layout > .a {
             try visitor.integers(
@@ -79,37 +79,37 @@ public struct Pong: Message {
 }
 
 /// The answer to a packet from a node that is unknown to the receiver (Spec/clusterer.md, UNKNOWN_ID).
-public struct UnknownID: Message {
-    public static let name: StaticString = "UNKNOWN_ID"
+package struct UnknownID: Message {
+    package static let name: StaticString = "UNKNOWN_ID"
 
-    public var origin = ClustererOrigin()
+    package var origin = ClustererOrigin()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 4) }
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 4) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
     }
 }
 
 /// The new state of the link between the source node and a neighbour (Spec/clusterer.md, LS_UPDATE).
-public struct LinkStateUpdate: Message {
-    public static let name: StaticString = "LS_UPDATE"
+package struct LinkStateUpdate: Message {
+    package static let name: StaticString = "LS_UPDATE"
 
-    public var origin = ClustererOrigin()
-    public var sequence: Int32 = 0
+    package var origin = ClustererOrigin()
+    package var sequence: Int32 = 0
     /// The Unix time of the update. Sent by 2.4 and later.
-    public var timestamp: Int32 = 0
-    public var neighbour: Int32 = 0
-    public var state: Int32 = 0
-    public var path = FloodPath()
+    package var timestamp: Int32 = 0
+    package var neighbour: Int32 = 0
+    package var state: Int32 = 0
+    package var path = FloodPath()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 2) }
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         try visitor.integer("seq", &sequence, .plain, "sequence number, 0 after a restart")
         if layout > .a {

@@ -1,19 +1,19 @@
-public import BINWire
+package import BINWire
 
 /// A node in a topology update (Spec/clusterer.md, FULL_TOP_UPDATE).
-public struct TopologyNode: FieldGroup, Hashable {
-    public var node: Int32 = 0
+package struct TopologyNode: FieldGroup, Hashable {
+    package var node: Int32 = 0
     /// Whether the description of the node follows. Sent by 2.4 and later.
-    public var hasDescription: Int32 = 0
-    public var description = NodeProperties()
-    public var sequence: Int32 = 0
+    package var hasDescription: Int32 = 0
+    package var description = NodeProperties()
+    package var sequence: Int32 = 0
     /// The time of the node's last link state update. Sent by 2.4 and later.
-    public var timestamp: Int32 = 0
-    public var neighbours: [Int32] = []
+    package var timestamp: Int32 = 0
+    package var neighbours: [Int32] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try visitor.integer("nodeId", &node, .node, "id of the node")
         if layout > .a {
             try visitor.integer("hasDescr", &hasDescription, .boolean, "1 if the description follows")
@@ -34,16 +34,16 @@ public struct TopologyNode: FieldGroup, Hashable {
 }
 
 /// The addresses and settings that a node announces (Spec/clusterer.md, NODE_DESCRIPTION).
-public struct NodeProperties: FieldGroup, Hashable {
-    public var url = Text()
+package struct NodeProperties: FieldGroup, Hashable {
+    package var url = Text()
     /// The SIP address of the node, which all nodes of a site share.
-    public var sipAddress = Text()
-    public var priority: Int32 = 0
-    public var pingRetries: Int32 = 0
+    package var sipAddress = Text()
+    package var priority: Int32 = 0
+    package var pingRetries: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try visitor.text("url", &url, .plain, "address on which the node listens, such as bin:host:port")
         try visitor.text("sipAddr", &sipAddress, .plain, "SIP address of the node, may be empty")
         try visitor.integer(
@@ -54,21 +54,21 @@ public struct NodeProperties: FieldGroup, Hashable {
 }
 
 /// All nodes that the source knows, with their links (Spec/clusterer.md, FULL_TOP_UPDATE).
-public struct FullTopologyUpdate: Message {
-    public static let name: StaticString = "FULL_TOP_UPDATE"
+package struct FullTopologyUpdate: Message {
+    package static let name: StaticString = "FULL_TOP_UPDATE"
 
-    public var origin = ClustererOrigin()
-    public var sequence: Int32 = 0
+    package var origin = ClustererOrigin()
+    package var sequence: Int32 = 0
     /// The Unix time of the update. Sent by 2.4 and later.
-    public var timestamp: Int32 = 0
-    public var nodes: [TopologyNode] = []
-    public var path = FloodPath()
+    package var timestamp: Int32 = 0
+    package var nodes: [TopologyNode] = []
+    package var path = FloodPath()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 3) }
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? { layout.internalIdentity(type: 3) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         try visitor.integer("seq", &sequence, .plain, "sequence number, 0 after a restart")
         if layout > .a {
@@ -82,20 +82,20 @@ public struct FullTopologyUpdate: Message {
 }
 
 /// The addresses and settings of one node (Spec/clusterer.md, NODE_DESCRIPTION; 2.4 and later).
-public struct NodeDescription: Message {
-    public static let name: StaticString = "NODE_DESCRIPTION"
+package struct NodeDescription: Message {
+    package static let name: StaticString = "NODE_DESCRIPTION"
 
-    public var origin = ClustererOrigin()
-    public var properties = NodeProperties()
-    public var path = FloodPath()
+    package var origin = ClustererOrigin()
+    package var properties = NodeProperties()
+    package var path = FloodPath()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: ClustererLayout) -> MessageIdentity? {
+    package static func identity(in layout: ClustererLayout) -> MessageIdentity? {
         layout > .a ? layout.internalIdentity(type: 5) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: ClustererLayout) throws(WireError) {
         try origin.fields(&visitor, in: layout)
         try properties.fields(&visitor, in: layout)
         try path.fields(&visitor, in: layout)

@@ -1,7 +1,7 @@
 /// A prediction of how one release understands the messages of another, computed from the ``Message`` declarations.
-public struct Compatibility: Sendable {
+package struct Compatibility: Sendable {
     /// The result for one message, from harmless to harmful.
-    public enum Verdict: String, Hashable, Sendable, CaseIterable {
+    package enum Verdict: String, Hashable, Sendable, CaseIterable {
         /// The receiver reads all fields of the message correctly.
         case works
         /// The receiver ignores some fields, or interprets them differently.
@@ -16,23 +16,23 @@ public struct Compatibility: Sendable {
     }
 
     /// The result for one message that one release sends to another.
-    public struct Entry: Hashable, Sendable {
+    package struct Entry: Hashable, Sendable {
         /// The name of the capability in the sender's release.
-        public let capability: String
-        public let message: String
-        public let from: Release
-        public let to: Release
-        public let verdict: Verdict
+        package let capability: String
+        package let message: String
+        package let from: Release
+        package let to: Release
+        package let verdict: Verdict
         /// The reason for the result; empty if the message works.
-        public let detail: String
+        package let detail: String
         /// Whether the message works unless it has a Boolean dialog variable.
         package var losesOnlyBooleans = false
     }
 
     /// The results for every message that the sender's release has, in the order of the declarations.
-    public let entries: [Entry]
+    package let entries: [Entry]
 
-    public init(from sender: Release, to receiver: Release) {
+    package init(from sender: Release, to receiver: Release) {
         let catalogue = Catalogue.declared
         let sent = catalogue.roles(in: sender)
         let known = catalogue.roles(in: receiver)

@@ -1,21 +1,21 @@
 /// Detects nodes of a cluster that misread each other's messages.
 ///
 /// Reports a message only if the receiver misreads it with every combination of releases that the two nodes may run.
-public struct MisreadingWatch: Sendable {
+package struct MisreadingWatch: Sendable {
     /// A message of one node that another node of its cluster misreads.
-    public struct Misreading: Hashable, Sendable {
-        public let cluster: Int32
-        public let sender: Int32
-        public let receiver: Int32
-        public let capability: String
-        public let message: String
-        public let verdict: Compatibility.Verdict
+    package struct Misreading: Hashable, Sendable {
+        package let cluster: Int32
+        package let sender: Int32
+        package let receiver: Int32
+        package let capability: String
+        package let message: String
+        package let verdict: Compatibility.Verdict
         /// The reason why the receiver misreads the message.
-        public let detail: String
+        package let detail: String
         /// The releases that the sender may run.
-        public let senderReleases: ReleaseSet
+        package let senderReleases: ReleaseSet
         /// The releases that the receiver may run.
-        public let receiverReleases: ReleaseSet
+        package let receiverReleases: ReleaseSet
     }
 
     private struct Kind: Hashable {
@@ -59,7 +59,7 @@ public struct MisreadingWatch: Sendable {
     static let nodeLimit = 64
     /// The maximum number of changes to a node's possible releases. After that, the watch ignores the node.
     static let changeLimit = 32
-    public static let reportLimit = 1000
+    package static let reportLimit = 1000
 
     private var clusters: [Int32: [Int32: Node]] = [:]
     private var reported: Set<Report> = []
@@ -69,10 +69,10 @@ public struct MisreadingWatch: Sendable {
     /// For each pair of releases, the messages of the sender that the receiver does not understand.
     private var judged: [Pair: [Kind: Compatibility.Entry]] = [:]
 
-    public init() {}
+    package init() {}
 
     /// Records a packet. Returns the misreadings that this packet reveals and that were not reported before.
-    public mutating func observe(_ description: PacketDescription, capability: @autoclosure () -> String)
+    package mutating func observe(_ description: PacketDescription, capability: @autoclosure () -> String)
         -> [Misreading]
     {
         guard reported.count < MisreadingWatch.reportLimit, !description.hasFailure,

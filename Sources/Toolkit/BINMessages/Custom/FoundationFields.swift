@@ -1,4 +1,3 @@
-import BINWire
 public import FoundationEssentials
 
 // Core uses only these three value types of Foundation, and only in this file.

@@ -103,22 +103,22 @@ public struct MessageIdentity: Hashable, Sendable {
     public var type: Int32?
     /// The version in the packet header; for a sync chunk the data version. Nil if the release sends no version.
     public var version: Int16?
-    public var routing: RoutingKind
+    package var routing: RoutingKind
 
-    public static func packet(
+    package static func packet(
         _ capability: String, type: Int32, version: Int16?, routing: RoutingKind
     ) -> MessageIdentity {
         MessageIdentity(capability: capability, type: type, version: version, routing: routing)
     }
 
     /// Returns the identity of a sync chunk. `version` is the data version, which 2.4.0–2.4.6 and 3.0.0 do not send.
-    public static func chunk(_ capability: String, version: Int16?) -> MessageIdentity {
+    package static func chunk(_ capability: String, version: Int16?) -> MessageIdentity {
         MessageIdentity(capability: capability, type: nil, version: version, routing: .none)
     }
 }
 
 /// The part of a packet that names its cluster and nodes.
-public enum RoutingKind: Hashable, Sendable {
+package enum RoutingKind: Hashable, Sendable {
     /// The packet names no nodes (2.1), or only the sender, in the first field (2.2).
     case none
     /// The first two fields are the cluster and the source node.

@@ -64,7 +64,7 @@ public protocol FieldVisitor: ~Copyable, ~Escapable {
     mutating func endGroup()
 }
 
-/// Any ``FieldVisitor``, including those that cannot be copied or stored, such as ``Decoder``.
+/// Any ``FieldVisitor``, including those that cannot be copied or stored, such as `Decoder`.
 public typealias Visitor = FieldVisitor & ~Copyable & ~Escapable
 
 /// The name, meaning and note of a field.
@@ -81,7 +81,7 @@ public struct FieldLabel: Sendable {
     package var enumeration: UInt16 = 0
 
     @inlinable @inline(__always)
-    public init(_ name: StaticString, _ note: StaticString, _ meaning: Meaning = .plain) {
+    package init(_ name: StaticString, _ note: StaticString, _ meaning: Meaning = .plain) {
         self.name = name
         self.meaning = meaning
         self.note = note
@@ -107,32 +107,32 @@ extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
 // The functions that messages call. They are inlined, so that a decoder does not create labels that it ignores.
 extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
     @inline(__always)
-    public mutating func integer(
+    package mutating func integer(
         _ name: StaticString, _ value: inout Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try integer(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    public mutating func text(
+    package mutating func text(
         _ name: StaticString, _ value: inout Text, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try text(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    public mutating func fixedText(
+    package mutating func fixedText(
         _ name: StaticString, _ value: inout Text, size: Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try fixedText(FieldLabel(name, note, meaning), &value, size: size) }
 
     @inline(__always)
-    public mutating func value64(
+    package mutating func value64(
         _ name: StaticString, _ value: inout UInt64, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try value64(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    public mutating func value32(
+    package mutating func value32(
         _ name: StaticString, _ value: inout Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try value32(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    public mutating func rest(
+    package mutating func rest(
         _ name: StaticString, _ value: inout Text, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try rest(FieldLabel(name, note, meaning), &value) }
 
@@ -186,7 +186,7 @@ public enum FieldCondition: Hashable, Sendable {
     case differs(from: Int32)
 
     @inlinable @inline(__always)
-    public func holds(for value: Int32) -> Bool {
+    package func holds(for value: Int32) -> Bool {
         switch self {
         case .equals(let expected): value == expected
         case .differs(let other): value != other

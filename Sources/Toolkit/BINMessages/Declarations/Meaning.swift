@@ -14,13 +14,13 @@ public enum Meaning: UInt8, Hashable, Sendable, CaseIterable {
     case q
     /// Bits for SIP methods. All bits are set if the methods are unknown.
     case methods
-    /// Flags of a contact: see ``FlagNames``.
+    /// Flags of a contact: see `FlagNames`.
     case contactFlags
-    /// Flags of a dialog: see ``FlagNames``.
+    /// Flags of a dialog: see `FlagNames`.
     case dialogFlags
     /// Flags of a dialog up to 2.3, where one bit has another meaning.
     case dialogFlagsBefore2_4
-    /// Flags of a rate-limit pipe: see ``FlagNames``.
+    /// Flags of a rate-limit pipe: see `FlagNames`.
     case pipeFlags
     /// Flag names separated by single spaces.
     case flagNames
@@ -61,21 +61,21 @@ public enum Meaning: UInt8, Hashable, Sendable, CaseIterable {
     case unsizedChunks
     /// Bytes without a declared structure.
     case opaque
-    /// Flags of a load-balancer destination or of a gateway: see ``FlagNames``.
+    /// Flags of a load-balancer destination or of a gateway: see `FlagNames`.
     case destinationFlags
     /// Flags of a carrier up to 3.0, where 4 marks it as off.
     case carrierFlagsBefore3_1
     /// Flags of a carrier in 3.1 and later, where 2 marks it as off.
     case carrierFlags
     case dispatcherFlags
-    /// Flags of a record of the module pua: see ``FlagNames``.
+    /// Flags of a record of the module pua: see `FlagNames`.
     case puaFlags
     case puaEvents
     /// An expiry, in seconds after the start of the sender; 0 for none.
     case senderUptime
     /// The number of a transport protocol, 1 to 7.
     case transport
-    /// The 24-byte memory image of an address: see ``RawAddress``.
+    /// The 24-byte memory image of an address: see `RawAddress`.
     case rawAddress
     /// A SIP message followed by one zero byte.
     case sipMessage
@@ -85,7 +85,7 @@ public enum Meaning: UInt8, Hashable, Sendable, CaseIterable {
     case entityType
     /// The state of a back-to-back entity, 0 to 7.
     case entityState
-    /// The content of a b2b_logic record, 0 to 3: see ``LogicTail/tupleInfo``.
+    /// The content of a b2b_logic record, 0 to 3: see `LogicTail.tupleInfo`.
     case tupleInfo
     /// The leg of a media session: 0 unspecified, 1 caller, 2 callee, 3 both.
     case mediaLeg

@@ -1,4 +1,4 @@
-public import BINWire
+package import BINWire
 
 /// A condition on a text that decides whether other fields are present.
 public enum TextCondition: Hashable, Sendable {
@@ -7,7 +7,7 @@ public enum TextCondition: Hashable, Sendable {
     case isNotEmpty
 
     /// Returns whether the bytes of `text` in `source` meet the condition. A text outside of `source` never does.
-    public func holds(for text: Text, in source: RawSpan) -> Bool {
+    package func holds(for text: Text, in source: RawSpan) -> Bool {
         guard let bytes = try? text.bytes(in: source) else { return false }
         switch self {
         case .equals(let expected): return TextCondition.areEqual(bytes, expected)

@@ -1,6 +1,7 @@
 public import BINWire
 
 /// The layouts of dialog replication (Spec/dialog.md, layout matrix).
+@nonexhaustive
 public enum DialogLayout: UInt8, WireLayout, Comparable {
     /// D-A, 2.1: headers have no version, and dialogs have no module flags.
     case a

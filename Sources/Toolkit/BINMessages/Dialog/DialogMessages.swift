@@ -63,18 +63,18 @@ public struct DialogDeleted: Message {
 }
 
 /// The message that announces the last CSeq generated for one leg of a dialog (Spec/dialog.md, CSeq update).
-public struct DialogCSeqUpdate: Message {
-    public static let name: StaticString = "cseq-update"
+package struct DialogCSeqUpdate: Message {
+    package static let name: StaticString = "cseq-update"
 
-    public var callID = Text()
-    public var oppositeTag = Text()
-    public var legTag = Text()
-    public var hashID: Int32 = 0
-    public var generatedCSeq: Int32 = 0
+    package var callID = Text()
+    package var oppositeTag = Text()
+    package var legTag = Text()
+    package var hashID: Int32 = 0
+    package var generatedCSeq: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DialogLayout) -> MessageIdentity? {
+    package static func identity(in layout: DialogLayout) -> MessageIdentity? {
         switch layout {
         case .f: layout.identity(type: 5)
         case .g...: layout.identity(type: 4)
@@ -83,15 +83,15 @@ public struct DialogCSeqUpdate: Message {
     }
 
     /// Returns the layout that a receiver expects in a packet with `version`. Up to D-J, receivers ignore the version.
-    public static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? {
+    package static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? {
         layout < .k ? layout : layout.reading(version: version)
     }
 
-    public static func releases(in layout: DialogLayout) -> ReleaseSet {
+    package static func releases(in layout: DialogLayout) -> ReleaseSet {
         layout == .f ? ReleaseSet(.series(2, 4, 6...)) : layout.releases
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
         try visitor.text("callid", &callID, .plain, "Call-ID")
         try visitor.text("oppositeTag", &oppositeTag, .plain, "tag of the opposite leg")
         try visitor.text("legTag", &legTag, .plain, "tag of the leg whose generated CSeq changed")
@@ -103,52 +103,52 @@ public struct DialogCSeqUpdate: Message {
 }
 
 /// The form of ``SharingTagActive`` in 2.4: a sharing tag became active on the sender (Spec/dialog.md, type 4).
-public struct DialogSharingTagActive: Message {
-    public static let name: StaticString = "sharing-tag-active"
+package struct DialogSharingTagActive: Message {
+    package static let name: StaticString = "sharing-tag-active"
 
-    public var tag = Text()
+    package var tag = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DialogLayout) -> MessageIdentity? {
+    package static func identity(in layout: DialogLayout) -> MessageIdentity? {
         layout == .e2_4 || layout == .f ? layout.identity(type: 4) : nil
     }
 
     /// Returns `layout` for every version, because receivers ignore the version of this message.
-    public static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? { layout }
+    package static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? { layout }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
         try visitor.text("tagName", &tag, .plain, "name of the sharing tag")
     }
 }
 
 /// The message that sets or deletes a variable of a confirmed dialog (Spec/dialog.md, type 5 in 3.5 and later).
-public struct DialogValue: Message {
-    public static let name: StaticString = "value"
+package struct DialogValue: Message {
+    package static let name: StaticString = "value"
 
-    public var callID = Text()
-    public var hashID: Int32 = 0
-    public var variable = Text()
-    public var valueType: Int32 = 0
-    public var text = Text()
-    public var integer: Int32 = 0
+    package var callID = Text()
+    package var hashID: Int32 = 0
+    package var variable = Text()
+    package var valueType: Int32 = 0
+    package var text = Text()
+    package var integer: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DialogLayout) -> MessageIdentity? {
+    package static func identity(in layout: DialogLayout) -> MessageIdentity? {
         layout >= .l ? layout.identity(type: 5) : nil
     }
 
-    public static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? {
+    package static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? {
         version == 4 || (version == 5 && layout == .m) ? layout : nil
     }
 
-    public static func releases(in layout: DialogLayout) -> ReleaseSet {
+    package static func releases(in layout: DialogLayout) -> ReleaseSet {
         // Layout D-L begins with 3.4, but only 3.5 and later send this message.
         layout == .l ? ReleaseSet(.from((3, 5), through: (4, 0))) : layout.releases
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
         try visitor.text("callid", &callID, .plain, "Call-ID")
         try visitor.integer("hId", &hashID, .plain, "number of the dialog in its hash bucket")
         try visitor.text("variableName", &variable, .variableName, "name of the variable")

@@ -1,15 +1,15 @@
-public import BINWire
+package import BINWire
 
 /// The layouts of dispatcher states (Spec/dispatcher.md). Both have the same fields; only 3.1 and later have syncs.
-public enum DispatcherLayout: UInt8, WireLayout {
+package enum DispatcherLayout: UInt8, WireLayout {
     /// DS-A, 3.0: there are no syncs.
     case capability
     /// DS-A, 3.1 and later: there are syncs.
     case sync
 
-    public var name: String { "DS-A" }
+    package var name: String { "DS-A" }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .capability: ReleaseSet(.series(3, 0))
         case .sync: ReleaseSet(.from((3, 1), through: (4, 1)))
@@ -21,23 +21,23 @@ public enum DispatcherLayout: UInt8, WireLayout {
 }
 
 /// The message that announces a changed state of a destination (Spec/dispatcher.md, type 1).
-public struct DispatcherStatusUpdate: Message {
-    public static let name: StaticString = "REPL_DS_STATUS_UPDATE"
+package struct DispatcherStatusUpdate: Message {
+    package static let name: StaticString = "REPL_DS_STATUS_UPDATE"
 
     /// The name of the partition, such as `default`.
-    public var partition = Text()
-    public var set: Int32 = 0
-    public var address = Text()
-    public var type: Int32 = 0
-    public var state: Int32 = 0
+    package var partition = Text()
+    package var set: Int32 = 0
+    package var address = Text()
+    package var type: Int32 = 0
+    package var state: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DispatcherLayout) -> MessageIdentity? {
+    package static func identity(in layout: DispatcherLayout) -> MessageIdentity? {
         .packet("dispatcher-status-repl", type: 1, version: 1, routing: .trailer)
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DispatcherLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DispatcherLayout) throws(WireError) {
         try visitor.text("partition", &partition, .plain, "name of the partition")
         try visitor.integer("setId", &set, .plain, "number of the set of destinations")
         try visitor.text("address", &address, .uri, "URI of the destination as provisioned")
@@ -47,34 +47,34 @@ public struct DispatcherStatusUpdate: Message {
             "1 inactive, 2 probing, 4 resets the failure count, 8 not yet in the database, 16 always probing")
     }
 
-    public func isPlausible(in layout: DispatcherLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: DispatcherLayout, source: RawSpan) -> Bool {
         (0...1).contains(type) && state & ~DispatcherLayout.knownBits == 0
     }
 }
 
 /// The content of a sync chunk: one destination (Spec/dispatcher.md, sync; 3.1 and later).
-public struct DispatcherSyncChunk: Message {
-    public static let name: StaticString = "sync-chunk"
+package struct DispatcherSyncChunk: Message {
+    package static let name: StaticString = "sync-chunk"
 
-    public var partition = Text()
-    public var set: Int32 = 0
-    public var address = Text()
-    public var state: Int32 = 0
+    package var partition = Text()
+    package var set: Int32 = 0
+    package var address = Text()
+    package var state: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DispatcherLayout) -> MessageIdentity? {
+    package static func identity(in layout: DispatcherLayout) -> MessageIdentity? {
         layout == .sync ? .chunk("dispatcher-status-repl", version: 1) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DispatcherLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DispatcherLayout) throws(WireError) {
         try visitor.text("partition", &partition, .plain, "name of the partition")
         try visitor.integer("setId", &set, .plain, "number of the set of destinations")
         try visitor.text("address", &address, .uri, "URI of the destination as provisioned")
         try visitor.integer("state", &state, .dispatcherFlags, "all bits; receivers use only 1 inactive and 2 probing")
     }
 
-    public func isPlausible(in layout: DispatcherLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: DispatcherLayout, source: RawSpan) -> Bool {
         state & ~DispatcherLayout.knownBits == 0
     }
 }

@@ -1,7 +1,7 @@
-public import BINWire
+package import BINWire
 
 /// The layouts of gateway and carrier states (Spec/drouting.md).
-public enum DroutingLayout: UInt8, WireLayout {
+package enum DroutingLayout: UInt8, WireLayout {
     /// DR-A, 2.3: the header names the module.
     case aModule
     /// DR-A, 2.4 and 3.0: the header names a capability.
@@ -10,9 +10,9 @@ public enum DroutingLayout: UInt8, WireLayout {
     /// version as in DR-A.
     case b
 
-    public var name: String { self == .b ? "DR-B" : "DR-A" }
+    package var name: String { self == .b ? "DR-B" : "DR-A" }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .aModule: ReleaseSet(.series(2, 3))
         case .a: ReleaseSet(.from((2, 4), through: (3, 0)))
@@ -23,7 +23,7 @@ public enum DroutingLayout: UInt8, WireLayout {
     var capabilityName: String { self == .aModule ? "drouting" : "drouting-status-repl" }
 
     /// The bit that marks a carrier as off. Senders clear all other bits.
-    public var carrierOff: Int32 { self == .b ? 2 : 4 }
+    package var carrierOff: Int32 { self == .b ? 2 : 4 }
 
     func identity(type: Int32) -> MessageIdentity {
         .packet(capabilityName, type: type, version: 1, routing: .trailer)
@@ -44,66 +44,66 @@ public enum DroutingLayout: UInt8, WireLayout {
 }
 
 /// The message that announces the status of a gateway (Spec/drouting.md, type 1).
-public struct GatewayStatusUpdate: Message {
-    public static let name: StaticString = "REPL_GW_STATUS_UPDATE"
+package struct GatewayStatusUpdate: Message {
+    package static let name: StaticString = "REPL_GW_STATUS_UPDATE"
 
-    public var partition = Text()
-    public var gateway = Text()
-    public var statusFlags: Int32 = 0
+    package var partition = Text()
+    package var gateway = Text()
+    package var statusFlags: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DroutingLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: DroutingLayout) -> MessageIdentity? { layout.identity(type: 1) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
         try visitor.text("partition", &partition, .plain, "name of the routing partition")
         try visitor.text("gwId", &gateway, .plain, "id of the gateway")
         try layout.gatewayStatus(&visitor, &statusFlags)
     }
 
-    public func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool { statusFlags & ~12 == 0 }
+    package func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool { statusFlags & ~12 == 0 }
 }
 
 /// The message that announces the status of a carrier (Spec/drouting.md, type 2).
-public struct CarrierStatusUpdate: Message {
-    public static let name: StaticString = "REPL_CR_STATUS_UPDATE"
+package struct CarrierStatusUpdate: Message {
+    package static let name: StaticString = "REPL_CR_STATUS_UPDATE"
 
-    public var partition = Text()
-    public var carrier = Text()
-    public var statusFlags: Int32 = 0
+    package var partition = Text()
+    package var carrier = Text()
+    package var statusFlags: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DroutingLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: DroutingLayout) -> MessageIdentity? { layout.identity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
         try visitor.text("partition", &partition, .plain, "name of the routing partition")
         try visitor.text("carrierId", &carrier, .plain, "id of the carrier")
         try layout.carrierStatus(&visitor, &statusFlags)
     }
 
     /// Returns whether all bits except ``DroutingLayout/carrierOff`` are 0. Only this distinguishes 3.0 from 3.1.
-    public func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool {
         statusFlags & ~layout.carrierOff == 0
     }
 }
 
 /// The content of a sync chunk: one carrier or gateway (Spec/drouting.md, sync; 3.1 and later).
-public struct DroutingSyncChunk: Message {
-    public static let name: StaticString = "sync-chunk"
+package struct DroutingSyncChunk: Message {
+    package static let name: StaticString = "sync-chunk"
 
-    public var isGateway: Int32 = 0
-    public var partition = Text()
-    public var id = Text()
-    public var statusFlags: Int32 = 0
+    package var isGateway: Int32 = 0
+    package var partition = Text()
+    package var id = Text()
+    package var statusFlags: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DroutingLayout) -> MessageIdentity? {
+    package static func identity(in layout: DroutingLayout) -> MessageIdentity? {
         layout == .b ? .chunk(layout.capabilityName, version: 1) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DroutingLayout) throws(WireError) {
         try visitor.integer("isGw", &isGateway, .boolean, "0 carrier, otherwise gateway")
         try visitor.text("partition", &partition, .plain, "name of the routing partition")
         try visitor.text("id", &id, .plain, "id of the carrier or gateway")
@@ -117,7 +117,7 @@ public struct DroutingSyncChunk: Message {
         }
     }
 
-    public func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: DroutingLayout, source: RawSpan) -> Bool {
         statusFlags & ~(isGateway == 0 ? layout.carrierOff : 12) == 0
     }
 }

@@ -1,32 +1,32 @@
-public import BINWire
+package import BINWire
 
 /// The layout of compressed packets (Spec/extensions/deflate.md), which no release of OpenSIPS sends.
-public enum DeflateLayout: UInt8, WireLayout {
+package enum DeflateLayout: UInt8, WireLayout {
     case a
 
-    public var name: String { "DX-A" }
-    public var releases: ReleaseSet { ReleaseSet() }
+    package var name: String { "DX-A" }
+    package var releases: ReleaseSet { ReleaseSet() }
 }
 
 /// Several packets compressed into one (Spec/extensions/deflate.md, type 1).
 ///
 /// Use ``BINWire/EnvelopePacker`` to compress packets, and ``BINWire/EnvelopeOpener`` to restore them.
-public struct DeflateEnvelope: Message {
-    public static let name: StaticString = "ENVELOPE"
+package struct DeflateEnvelope: Message {
+    package static let name: StaticString = "ENVELOPE"
 
-    public var dictionary: Int32 = 0
-    public var packetCount: Int32 = 0
-    public var inflatedSize: Int32 = 0
-    public var checksum: Int32 = 0
-    public var payload = Text()
+    package var dictionary: Int32 = 0
+    package var packetCount: Int32 = 0
+    package var inflatedSize: Int32 = 0
+    package var checksum: Int32 = 0
+    package var payload = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: DeflateLayout) -> MessageIdentity? {
+    package static func identity(in layout: DeflateLayout) -> MessageIdentity? {
         .packet(Envelope.capability, type: Envelope.type, version: Envelope.version, routing: .trailer)
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: DeflateLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: DeflateLayout) throws(WireError) {
         try visitor.integer("dictionary", &dictionary, .bits, "Adler-32 of the dictionary, 0 for none")
         // Not declared with `count`, because the message has no list with this number of elements.
         try visitor.integer("packetCount", &packetCount, .plain, "number of packets inside, 1 to 65535")

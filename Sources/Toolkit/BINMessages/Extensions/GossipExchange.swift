@@ -1,17 +1,17 @@
-public import BINWire
+package import BINWire
 
 // Two nodes compare checksums over ranges of members, then the versions of single members, and then send updates.
 
 /// A range of members, with one checksum for each of its sixteen parts (Spec/extensions/gossip.md, type 1).
-public struct GossipRangeSums: FieldGroup, Hashable {
-    public var prefix: Int32 = 0
-    public var bits: Int32 = 0
+package struct GossipRangeSums: FieldGroup, Hashable {
+    package var prefix: Int32 = 0
+    package var bits: Int32 = 0
     /// One checksum of 8 bytes for each part, in order, least significant byte first.
-    public var sums = Text()
+    package var sums = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.integer("prefix", &prefix, .bits, "leading bits that all positions in the range share")
         try visitor.integer("bits", &bits, .plain, "number of leading bits, a multiple of 4 from 0 to 24")
         try visitor.fixedText("sums", &sums, size: 128, .opaque, "16 sums of 8 bytes, one for each part of the range")
@@ -19,16 +19,16 @@ public struct GossipRangeSums: FieldGroup, Hashable {
 }
 
 /// Checksums of the sender's state, which the receiver compares with its own (Spec/extensions/gossip.md, type 1).
-public struct GossipSummary: Message {
-    public static let name: StaticString = "SUMMARY"
+package struct GossipSummary: Message {
+    package static let name: StaticString = "SUMMARY"
 
-    public var ranges: [GossipRangeSums] = []
+    package var ranges: [GossipRangeSums] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 1) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.records(
             "ranges", &ranges, countedBy: "rangeCount", atMost: PacketCapacity.elements(ofAtLeast: 138), in: layout,
             "ranges of members")
@@ -36,29 +36,29 @@ public struct GossipSummary: Message {
 }
 
 /// A range of members, given by the leading bits of their positions on the hash ring.
-public struct GossipRange: FieldGroup, Hashable {
-    public var prefix: Int32 = 0
-    public var bits: Int32 = 0
+package struct GossipRange: FieldGroup, Hashable {
+    package var prefix: Int32 = 0
+    package var bits: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.integer("prefix", &prefix, .bits, "leading bits that all positions in the range share")
         try visitor.integer("bits", &bits, .plain, "number of leading bits, a multiple of 4 from 0 to 28")
     }
 }
 
 /// The newest version of one member's state that the sender knows.
-public struct GossipKnowledge: FieldGroup, Hashable {
-    public var node: Int32 = 0
-    public var generation: Int32 = 0
-    public var version: Int32 = 0
-    public var incarnation: Int32 = 0
-    public var status: Int32 = 0
+package struct GossipKnowledge: FieldGroup, Hashable {
+    package var node: Int32 = 0
+    package var generation: Int32 = 0
+    package var version: Int32 = 0
+    package var incarnation: Int32 = 0
+    package var status: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.integer("nodeId", &node, .node, "id of the member")
         try visitor.integer(
             "generation", &generation, .unixTime,
@@ -71,17 +71,17 @@ public struct GossipKnowledge: FieldGroup, Hashable {
 }
 
 /// The versions of all members in some ranges, as the sender knows them (Spec/extensions/gossip.md, type 2).
-public struct GossipDigest: Message {
-    public static let name: StaticString = "DIGEST"
+package struct GossipDigest: Message {
+    package static let name: StaticString = "DIGEST"
 
-    public var ranges: [GossipRange] = []
-    public var members: [GossipKnowledge] = []
+    package var ranges: [GossipRange] = []
+    package var members: [GossipKnowledge] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.records(
             "ranges", &ranges, countedBy: "rangeCount", atMost: PacketCapacity.elements(ofAtLeast: 8), in: layout,
             "ranges of members")
@@ -92,15 +92,15 @@ public struct GossipDigest: Message {
 }
 
 /// A key-value pair in the state of a member.
-public struct GossipEntry: FieldGroup, Hashable {
-    public var version: Int32 = 0
-    public var isDeleted: Int32 = 0
-    public var key = Text()
-    public var value = Text()
+package struct GossipEntry: FieldGroup, Hashable {
+    package var version: Int32 = 0
+    package var isDeleted: Int32 = 0
+    package var key = Text()
+    package var value = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.integer("version", &version, .plain, "version of the state that changed the key")
         try visitor.integer("isDeleted", &isDeleted, .boolean, "1 if the key was deleted")
         try visitor.text("key", &key, .plain, "name of the key")
@@ -112,16 +112,16 @@ public struct GossipEntry: FieldGroup, Hashable {
 }
 
 /// The updates to the state of one member.
-public struct GossipNews: FieldGroup, Hashable {
+package struct GossipNews: FieldGroup, Hashable {
     /// The member, and the version of its state after the receiver applies ``entries``.
-    public var knowledge = GossipKnowledge()
-    public var base: Int32 = 0
-    public var floor: Int32 = 0
-    public var entries: [GossipEntry] = []
+    package var knowledge = GossipKnowledge()
+    package var base: Int32 = 0
+    package var floor: Int32 = 0
+    package var entries: [GossipEntry] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try knowledge.fields(&visitor, in: layout)
         try visitor.integer("base", &base, .plain, "version on which the update is based, 0 if it has the whole state")
         try visitor.integer("floor", &floor, .plain, "version up to which deleted keys are no longer listed")
@@ -132,19 +132,19 @@ public struct GossipNews: FieldGroup, Hashable {
 }
 
 /// A message with updates about members, and with requests for updates (Spec/extensions/gossip.md, type 3).
-public struct GossipDelta: Message {
-    public static let name: StaticString = "DELTA"
+package struct GossipDelta: Message {
+    package static let name: StaticString = "DELTA"
 
-    public var hasMore: Int32 = 0
-    public var news: [GossipNews] = []
+    package var hasMore: Int32 = 0
+    package var news: [GossipNews] = []
     /// The members about which the sender asks for updates.
-    public var wants: [GossipKnowledge] = []
+    package var wants: [GossipKnowledge] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 3) }
+    package static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 3) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.integer("hasMore", &hasMore, .boolean, "1 if more updates follow than fit into this packet")
         try visitor.records(
             "news", &news, countedBy: "newsCount", atMost: PacketCapacity.elements(ofAtLeast: 32), in: layout,

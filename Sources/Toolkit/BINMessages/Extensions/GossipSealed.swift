@@ -1,17 +1,17 @@
-public import BINWire
+package import BINWire
 
 /// An encrypted gossip packet (Spec/extensions/gossip.md, type 11).
-public struct GossipSealed: Message {
-    public static let name: StaticString = "SEALED"
+package struct GossipSealed: Message {
+    package static let name: StaticString = "SEALED"
 
-    public var nonce = Text()
-    public var box = Text()
+    package var nonce = Text()
+    package var box = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 11) }
+    package static func identity(in layout: GossipLayout) -> MessageIdentity? { layout.identity(type: 11) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: GossipLayout) throws(WireError) {
         try visitor.fixedText(
             "nonce", &nonce, size: 24, .opaque, "time, number of the packet and number of the process run")
         try visitor.rest("box", &box, .opaque, "the encrypted packet, followed by its authentication tag")

@@ -7,7 +7,7 @@ public struct WireName: Hashable, Sendable {
     public let bytes: [UInt8]
 
     /// The maximum length of a received name, in bytes. Names in use have up to 25 bytes.
-    public static let maximumLength = 128
+    package static let maximumLength = 128
 
     public init(bytes: [UInt8]) {
         self.bytes = bytes

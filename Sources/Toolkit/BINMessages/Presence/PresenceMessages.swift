@@ -1,7 +1,7 @@
-public import BINWire
+package import BINWire
 
 /// The layouts of presence replication (Spec/presence.md). All layouts have the same fields and version.
-public enum PresenceLayout: UInt8, WireLayout {
+package enum PresenceLayout: UInt8, WireLayout {
     /// PR-A, 2.4: messages have types 101 and 102; type 10001 announces sharing tags.
     case a
     /// PR-B, 3.0: messages have types 101 and 102.
@@ -9,9 +9,9 @@ public enum PresenceLayout: UInt8, WireLayout {
     /// PR-C, 3.1 and later: messages have types 1 and 2, and presentities can be synced.
     case c
 
-    public var name: String { lettered("PR-") }
+    package var name: String { lettered("PR-") }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(2, 4))
         case .b: ReleaseSet(.series(3, 0))
@@ -26,22 +26,22 @@ public enum PresenceLayout: UInt8, WireLayout {
 }
 
 /// The presence document from one PUBLISH, and the user that it describes.
-public struct Presentity: FieldGroup, Hashable {
-    public var user = Text()
-    public var domain = Text()
-    public var event = Text()
-    public var oldETag = Text()
-    public var newETag = Text()
-    public var expires: Int32 = 0
-    public var receivedTime: Int32 = 0
-    public var sender = Text()
-    public var extraHeaders = Text()
-    public var sphere = Text()
-    public var body = Text()
+package struct Presentity: FieldGroup, Hashable {
+    package var user = Text()
+    package var domain = Text()
+    package var event = Text()
+    package var oldETag = Text()
+    package var newETag = Text()
+    package var expires: Int32 = 0
+    package var receivedTime: Int32 = 0
+    package var sender = Text()
+    package var extraHeaders = Text()
+    package var sphere = Text()
+    package var body = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
         try visitor.text("user", &user, .plain, "user part of the presentity")
         try visitor.text("domain", &domain, .plain, "domain of the presentity")
         try visitor.text("event", &event, .plain, "name of the event package")
@@ -57,59 +57,59 @@ public struct Presentity: FieldGroup, Hashable {
 }
 
 /// A presence document that was published, or the answer to a ``PresenceQuery`` (Spec/presence.md, type 1).
-public struct PresencePublish: SingleGroupMessage {
-    public static let name: StaticString = "CL_PRESENCE_PUBLISH"
+package struct PresencePublish: SingleGroupMessage {
+    package static let name: StaticString = "CL_PRESENCE_PUBLISH"
 
-    public var content = Presentity()
+    package var content = Presentity()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PresenceLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: PresenceLayout) -> MessageIdentity? { layout.identity(type: 1) }
 }
 
 /// A query for the state of a presentity (Spec/presence.md, type 2).
-public struct PresenceQuery: Message {
-    public static let name: StaticString = "CL_PRESENCE_PRES_QUERY"
+package struct PresenceQuery: Message {
+    package static let name: StaticString = "CL_PRESENCE_PRES_QUERY"
 
-    public var presentityURI = Text()
-    public var event = Text()
+    package var presentityURI = Text()
+    package var event = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PresenceLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: PresenceLayout) -> MessageIdentity? { layout.identity(type: 2) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
         try visitor.text("presUri", &presentityURI, .uri, "URI of the presentity")
         try visitor.text("event", &event, .plain, "name of the event package, with its parameters")
     }
 }
 
 /// The announcement that a sharing tag became active on the sender (Spec/presence.md, type 10001; 2.4 only).
-public struct PresenceSharingTagActive: Message {
-    public static let name: StaticString = "SHTAG_IS_ACTIVE"
+package struct PresenceSharingTagActive: Message {
+    package static let name: StaticString = "SHTAG_IS_ACTIVE"
 
-    public var tag = Text()
+    package var tag = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PresenceLayout) -> MessageIdentity? {
+    package static func identity(in layout: PresenceLayout) -> MessageIdentity? {
         layout == .a ? .packet("presence", type: 10001, version: 1, routing: .trailer) : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: PresenceLayout) throws(WireError) {
         try visitor.text("tag", &tag, .plain, "name of the sharing tag")
     }
 }
 
 /// The content of a sync chunk: one presentity (Spec/presence.md, sync; 3.1 and later).
-public struct PresenceSyncChunk: SingleGroupMessage {
-    public static let name: StaticString = "sync-chunk"
+package struct PresenceSyncChunk: SingleGroupMessage {
+    package static let name: StaticString = "sync-chunk"
 
-    public var content = Presentity()
+    package var content = Presentity()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PresenceLayout) -> MessageIdentity? {
+    package static func identity(in layout: PresenceLayout) -> MessageIdentity? {
         layout == .c ? .chunk("presence", version: 1) : nil
     }
 }

@@ -1,30 +1,30 @@
-public import BINWire
+package import BINWire
 
 /// The layout of packets from the presence user agent module, pua (Spec/pua.md).
-public enum PuaLayout: UInt8, WireLayout {
+package enum PuaLayout: UInt8, WireLayout {
     case a
 
-    public var name: String { "PUA-A" }
-    public var releases: ReleaseSet { ReleaseSet(.from((3, 2), through: (4, 1))) }
+    package var name: String { "PUA-A" }
+    package var releases: ReleaseSet { ReleaseSet(.from((3, 2), through: (4, 1))) }
 }
 
 /// The notice that a record of the presence user agent changed in the shared database (Spec/pua.md, type 1).
-public struct PuaUpdate: Message {
-    public static let name: StaticString = "CL_PUA_UPDATE_PRES"
+package struct PuaUpdate: Message {
+    package static let name: StaticString = "CL_PUA_UPDATE_PRES"
 
-    public var presentityURI = Text()
-    public var flags: Int32 = 0
-    public var id = Text()
-    public var event: Int32 = 0
-    public var eTag = Text()
+    package var presentityURI = Text()
+    package var flags: Int32 = 0
+    package var id = Text()
+    package var event: Int32 = 0
+    package var eTag = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PuaLayout) -> MessageIdentity? {
+    package static func identity(in layout: PuaLayout) -> MessageIdentity? {
         .packet("pua", type: 1, version: 1, routing: .trailer)
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: PuaLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: PuaLayout) throws(WireError) {
         try visitor.text("presUri", &presentityURI, .uri, "URI of the presentity")
         try visitor.integer("flag", &flags, .puaFlags, "source and kind of the record")
         try visitor.text("id", &id, .plain, "id of the record")

@@ -1,6 +1,7 @@
 public import BINWire
 
 /// The layouts of rate-limit replication (Spec/ratelimit.md).
+@nonexhaustive
 public enum PipeLayout: UInt8, WireLayout, Comparable {
     /// R-A, 2.2: the first field is the node id of the sender.
     case a

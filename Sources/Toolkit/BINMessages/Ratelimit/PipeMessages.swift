@@ -1,13 +1,13 @@
 public import BINWire
 
 /// The counter of one rate-limit pipe (Spec/ratelimit.md, type 0).
-public struct Pipe: FieldGroup, Hashable {
+public struct PipeEntry: FieldGroup, Hashable {
     public var name = Text()
     /// The channels over which the pipe is replicated. Sent by 3.3 and later.
     public var flags: Int32 = 0
     public var algorithm: Int32 = 0
     public var limit: Int32 = 0
-    /// The number of requests that the sender counted. In a ``PipeAggregate``, the sum over all nodes of a cluster.
+    /// The number of requests that the sender counted. In a `PipeAggregate`, the sum over all nodes of a cluster.
     public var counter: Int32 = 0
 
     public init() {}
@@ -37,7 +37,7 @@ public struct PipeCounters: Message {
     /// The node id of the sender. Sent by 2.2 only.
     public var serverID: Int32 = 0
     /// One counter per pipe. 2.2 sends an empty list as a keepalive.
-    public var pipes: [Pipe] = []
+    public var pipes: [PipeEntry] = []
 
     public init() {}
 
@@ -55,39 +55,39 @@ public struct PipeCounters: Message {
 }
 
 /// The pipe counters of a whole cluster, sent to another cluster (Spec/ratelimit.md, type 10; 4.0 and later).
-public struct PipeAggregateEdge: SingleGroupMessage {
-    public static let name: StaticString = "aggregate-edge"
+package struct PipeAggregateEdge: SingleGroupMessage {
+    package static let name: StaticString = "aggregate-edge"
 
-    public var content = PipeAggregate()
+    package var content = PipeAggregate()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PipeLayout) -> MessageIdentity? {
+    package static func identity(in layout: PipeLayout) -> MessageIdentity? {
         layout >= .d ? layout.identity(type: 10) : nil
     }
 }
 
 /// The content of a received ``PipeAggregateEdge``, broadcast in the receiving cluster (Spec/ratelimit.md, type 11).
-public struct PipeAggregateCore: SingleGroupMessage {
-    public static let name: StaticString = "aggregate-core"
+package struct PipeAggregateCore: SingleGroupMessage {
+    package static let name: StaticString = "aggregate-core"
 
-    public var content = PipeAggregate()
+    package var content = PipeAggregate()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: PipeLayout) -> MessageIdentity? {
+    package static func identity(in layout: PipeLayout) -> MessageIdentity? {
         layout >= .d ? layout.identity(type: 11) : nil
     }
 }
 
 /// The pipe counters of a whole cluster, and the id of that cluster.
-public struct PipeAggregate: FieldGroup, Hashable {
-    public var sourceCluster: Int32 = 0
-    public var pipes: [Pipe] = []
+package struct PipeAggregate: FieldGroup, Hashable {
+    package var sourceCluster: Int32 = 0
+    package var pipes: [PipeEntry] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: PipeLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: PipeLayout) throws(WireError) {
         try visitor.integer("sourceCluster", &sourceCluster, .cluster, "cluster in which the calls are counted")
         try visitor.records(
             FieldLabel("pipes", "pipes, each with its count in the whole source cluster"), &pipes, count: nil,

@@ -1,25 +1,25 @@
 import BINWire
 
 /// All declared messages, grouped by capability and packet type.
-public struct Catalogue: Sendable {
+package struct Catalogue: Sendable {
     /// The messages that share a capability and a packet type.
-    public struct Family: Sendable {
+    package struct Family: Sendable {
         /// The packet type; nil for sync chunks.
-        public let type: Int32?
+        package let type: Int32?
         /// The layouts in which these messages can be read, oldest first.
-        public internal(set) var candidates: [MessageCandidate]
+        package internal(set) var candidates: [MessageCandidate]
     }
 
-    public struct Capability: Sendable {
-        public let name: String
-        public internal(set) var families: [Family]
+    package struct Capability: Sendable {
+        package let name: String
+        package internal(set) var families: [Family]
     }
 
-    public private(set) var capabilities: [Capability] = []
+    package private(set) var capabilities: [Capability] = []
     private(set) var index = CatalogueIndex()
 
     /// All messages that this library declares.
-    public static let declared = Catalogue()
+    package static let declared = Catalogue()
 
     private init() {
         for (message, kind) in Catalogue.messages { add(message, kind) }
@@ -99,7 +99,7 @@ public struct Catalogue: Sendable {
 
     /// Returns whether a release can sync a capability. Nil if no message of the capability is declared for the
     /// release, as with third-party modules.
-    public func hasSync(capability name: String, in release: Release) -> Bool? {
+    package func hasSync(capability name: String, in release: Release) -> Bool? {
         let families = capabilities.filter { $0.name == name }.flatMap(\.families)
         guard families.contains(where: { $0.candidates.contains { $0.releases.contains(release) } }) else { return nil }
         return families.contains { $0.type == nil && $0.candidates.contains { $0.releases.contains(release) } }

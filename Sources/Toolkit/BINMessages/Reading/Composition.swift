@@ -1,7 +1,7 @@
-public import BINWire
+package import BINWire
 
 /// The reason why a message cannot be composed from named values.
-public enum CompositionFailure: Error, Hashable, Sendable, CustomStringConvertible {
+package enum CompositionFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// No declared message has this capability, type and version.
     case undeclared(String)
     /// The field has no value, or one of the wrong type or size.
@@ -10,7 +10,7 @@ public enum CompositionFailure: Error, Hashable, Sendable, CustomStringConvertib
     case noField(String)
     case wire(WireError)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .undeclared(let what): "\(what) is not declared"
         case .noValue(let field): "there is no suitable value for the field \(field)"
@@ -21,17 +21,17 @@ public enum CompositionFailure: Error, Hashable, Sendable, CustomStringConvertib
 }
 
 /// The capability, type and version of a message to compose.
-public struct PacketIdentity: Hashable, Sendable {
-    public var capability: String
+package struct PacketIdentity: Hashable, Sendable {
+    package var capability: String
     /// The packet type; nil for the content of a sync chunk.
-    public var type: Int32?
+    package var type: Int32?
     /// The version in the packet header, or the data version of a sync chunk. Nil in releases without versions.
-    public var version: Int16?
-    public var framing: Framing
+    package var version: Int16?
+    package var framing: Framing
     /// The names of the allowed layouts; empty if all are allowed.
-    public var layouts: [String]
+    package var layouts: [String]
 
-    public init(capability: String, type: Int32?, version: Int16?, framing: Framing, layouts: [String]) {
+    package init(capability: String, type: Int32?, version: Int16?, framing: Framing, layouts: [String]) {
         self.capability = capability
         self.type = type
         self.version = version
@@ -43,14 +43,14 @@ public struct PacketIdentity: Hashable, Sendable {
 extension Catalogue {
     /// Composes a whole packet from named values, in the newest allowed layout that has exactly these fields.
     /// - Throws: the reason why the newest allowed layout does not fit.
-    public func compose(
+    package func compose(
         _ identity: PacketIdentity, from source: any FieldSource, routing: Routing?, into writer: inout PacketWriter
     ) throws(CompositionFailure) {
         _ = try write(identity, from: source, routing, &writer)
     }
 
     /// Composes the content of a sync chunk from named values: the fields without header and trailer.
-    public func composeContent(
+    package func composeContent(
         _ identity: PacketIdentity, from source: any FieldSource
     ) throws(CompositionFailure) -> [UInt8] {
         var writer = PacketWriter()

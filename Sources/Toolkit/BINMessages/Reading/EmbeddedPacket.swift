@@ -1,4 +1,4 @@
-public import BINWire
+package import BINWire
 
 extension Interpreter {
     /// Returns the capability of the packet that a dialog variable holds; nil for variables without a packet.
@@ -15,7 +15,7 @@ extension Interpreter {
     ///   - value: the value of the variable, with escapes resolved.
     ///   - releases: the releases that the sender may run.
     /// - Returns: the description, with offsets in `value`; nil unless `value` is exactly one packet without errors.
-    public static func embeddedPacket(
+    package static func embeddedPacket(
         inVariable name: RawSpan, value: RawSpan, releases: ReleaseSet = .all
     ) -> (header: PacketHeader, description: PacketDescription)? {
         // Most variables contain short texts. Comparing the first bytes is faster than comparing names.

@@ -9,11 +9,11 @@ public struct Interpreter: Sendable {
     /// The release of all senders. If nil, the interpreter derives the release of each sender from its packets.
     public let forcedRelease: Release?
     /// For each sender, the releases that fit all its packets so far.
-    public private(set) var senders: [Sender: ReleaseSet] = [:]
+    package private(set) var senders: [Sender: ReleaseSet] = [:]
 
     /// The maximum number of remembered senders. Packets of further senders are read without knowledge of
     /// earlier packets.
-    public static let senderLimit = 4096
+    package static let senderLimit = 4096
 
     package private(set) var catalogue = Catalogue.declared
     /// Whether the body of an unknown capability is only bytes, and not an error.

@@ -1,20 +1,20 @@
-public import BINWire
+package import BINWire
 
 /// One way to read the packets of a capability and type: a message in one layout, or in several with the same fields.
 ///
 /// Its functions hide the type of the message, so that one list can contain different messages. It is a class, so that
 /// the interpreter can copy candidates cheaply for each packet.
-public final class MessageCandidate: Sendable {
-    public let name: StaticString
+package final class MessageCandidate: Sendable {
+    package let name: StaticString
     let message: any Message.Type
-    public let kind: MessageKind
-    public let identity: MessageIdentity
-    public let framing: Framing
+    package let kind: MessageKind
+    package let identity: MessageIdentity
+    package let framing: Framing
     /// The releases that send this layout; empty for extensions of this package.
-    public let releases: ReleaseSet
+    package let releases: ReleaseSet
     /// The names of all layouts that have ``fields``, and the releases of each.
-    public let layouts: [(name: String, releases: ReleaseSet)]
-    public let fields: [FieldDeclaration]
+    package let layouts: [(name: String, releases: ReleaseSet)]
+    package let fields: [FieldDeclaration]
 
     /// The names of integer values, by the ``FieldLabel/enumeration`` of their field.
     let cases: [UInt16: [Int64: String]]
@@ -22,7 +22,7 @@ public final class MessageCandidate: Sendable {
     let later: MessageCandidate?
 
     /// Whether the message is an extension of this package. Its senders can run beside servers of any release.
-    public var isExtension: Bool { releases.isEmpty }
+    package var isExtension: Bool { releases.isEmpty }
 
     /// Whether the message comes from a user's schema.
     package var isCustom: Bool { message == SchemaMessage.self }

@@ -15,15 +15,15 @@ public struct PacketDescription: Sendable {
     /// The reason why the packet could not be read to its last byte; nil if it has no errors.
     public internal(set) var failure: DecodingFailure?
     /// Whether there is a ``failure``. Comparing it with nil takes longer, because that copies it.
-    public var hasFailure: Bool { if case nil = failure { false } else { true } }
-    public internal(set) var sender: Sender = .address(.unspecified)
+    package var hasFailure: Bool { if case nil = failure { false } else { true } }
+    package internal(set) var sender: Sender = .address(.unspecified)
     /// The releases that fit all packets of the sender so far, including this one.
     public internal(set) var releases: ReleaseSet = .all
     /// Whether the packet fits only releases that earlier packets of the sender had ruled out.
     public internal(set) var contradictsEarlierPackets = false
 
     /// The packets inside, if this packet is an envelope.
-    public package(set) var packets: [EnvelopedPacket] = []
+    package var packets: [EnvelopedPacket] = []
 
     /// The message and layout in which the body was read.
     package var candidate: MessageCandidate?
@@ -82,15 +82,15 @@ public struct PacketDescription: Sendable {
 }
 
 /// A packet in an envelope (Spec/extensions/deflate.md).
-public struct EnvelopedPacket: Sendable {
-    public let bytes: [UInt8]
-    public let header: PacketHeader
+package struct EnvelopedPacket: Sendable {
+    package let bytes: [UInt8]
+    package let header: PacketHeader
     /// The content of the packet. Offsets count from the beginning of ``bytes``.
-    public internal(set) var description = PacketDescription()
+    package internal(set) var description = PacketDescription()
 }
 
 /// The sender of a packet: the node that it names or, if it names none, the address it came from.
-public enum Sender: Hashable, Sendable {
+package enum Sender: Hashable, Sendable {
     case node(cluster: Int32, node: Int32)
     case address(IPAddress)
 }

@@ -1,9 +1,9 @@
-public import BINWire
+package import BINWire
 
 extension PacketDescription {
     /// Encodes the decoded fields of the packet `bytes` again, including header, chunks and trailer.
     /// - Returns: false, without writing anything, if the packet could not be read to its last byte.
-    public func reencode(
+    package func reencode(
         _ bytes: RawSpan, _ header: PacketHeader, into writer: inout PacketWriter
     ) throws(WireError) -> Bool {
         guard !hasFailure, let candidate else { return false }
@@ -21,7 +21,7 @@ extension PacketDescription {
     }
 
     /// Encodes the packet again and sets ``failure`` if the bytes differ.
-    public mutating func verify(_ bytes: RawSpan, _ header: PacketHeader, using writer: inout PacketWriter) {
+    package mutating func verify(_ bytes: RawSpan, _ header: PacketHeader, using writer: inout PacketWriter) {
         guard !hasFailure, candidate != nil else { return }
         guard let offset = firstDifference(bytes, header, using: &writer) else { return }
         failure = DecodingFailure(

@@ -11,7 +11,7 @@ public struct ReleaseSet: Hashable, Sendable {
 
     public init() {}
 
-    public init(_ ranges: ReleaseRange...) {
+    package init(_ ranges: ReleaseRange...) {
         for range in ranges { insert(range.indexes) }
     }
 
@@ -48,26 +48,26 @@ public struct ReleaseSet: Hashable, Sendable {
 
     public func contains(_ release: Release) -> Bool { release.index.map { contains(index: $0) } ?? false }
 
-    public var newest: Release? { Release.known.indices.last { contains(index: $0) }.map { Release.known[$0] } }
+    package var newest: Release? { Release.known.indices.last { contains(index: $0) }.map { Release.known[$0] } }
 
-    public func intersection(_ other: ReleaseSet) -> ReleaseSet {
+    package func intersection(_ other: ReleaseSet) -> ReleaseSet {
         var result = self
         result.words &= other.words | SIMD4(0, 0, 0, .max)
         return result
     }
 
-    public func union(_ other: ReleaseSet) -> ReleaseSet {
+    package func union(_ other: ReleaseSet) -> ReleaseSet {
         var result = self
         result.words = bits | other.bits
         return result
     }
 
-    public func overlaps(_ other: ReleaseSet) -> Bool { bits & other.bits != .zero }
+    package func overlaps(_ other: ReleaseSet) -> Bool { bits & other.bits != .zero }
 
-    public func isSubset(of other: ReleaseSet) -> Bool { bits & other.bits == bits }
+    package func isSubset(of other: ReleaseSet) -> Bool { bits & other.bits == bits }
 
     /// The releases of this set, oldest first.
-    public var releases: [Release] { Release.known.indices.filter { contains(index: $0) }.map { Release.known[$0] } }
+    package var releases: [Release] { Release.known.indices.filter { contains(index: $0) }.map { Release.known[$0] } }
 
     /// The releases as ranges of indexes in ``Release/known``. Adjacent releases share a range.
     package var ranges: [ClosedRange<Int>] {
@@ -107,25 +107,25 @@ extension ReleaseSet: CustomStringConvertible {
 }
 
 /// A range of releases, including both ends.
-public struct ReleaseRange: Hashable, Sendable {
+package struct ReleaseRange: Hashable, Sendable {
     private let first: Release
     private let last: Release
 
     /// Returns the point releases `patches` of a series.
-    public static func series(_ major: UInt8, _ minor: UInt8, _ patches: ClosedRange<UInt8>) -> ReleaseRange {
+    package static func series(_ major: UInt8, _ minor: UInt8, _ patches: ClosedRange<UInt8>) -> ReleaseRange {
         ReleaseRange(first: Release(major, minor, patches.lowerBound), last: Release(major, minor, patches.upperBound))
     }
 
     /// Returns the point releases of a series, beginning with the first of `patches`.
-    public static func series(_ major: UInt8, _ minor: UInt8, _ patches: PartialRangeFrom<UInt8>) -> ReleaseRange {
+    package static func series(_ major: UInt8, _ minor: UInt8, _ patches: PartialRangeFrom<UInt8>) -> ReleaseRange {
         ReleaseRange(first: Release(major, minor, patches.lowerBound), last: Release(major, minor, .max))
     }
 
     /// Returns all point releases of a series.
-    public static func series(_ major: UInt8, _ minor: UInt8) -> ReleaseRange { series(major, minor, 0...) }
+    package static func series(_ major: UInt8, _ minor: UInt8) -> ReleaseRange { series(major, minor, 0...) }
 
     /// Returns all releases from the series `first` to the series `last`.
-    public static func from(_ first: (UInt8, UInt8), through last: (UInt8, UInt8)) -> ReleaseRange {
+    package static func from(_ first: (UInt8, UInt8), through last: (UInt8, UInt8)) -> ReleaseRange {
         ReleaseRange(first: Release(first.0, first.1, 0), last: Release(last.0, last.1, .max))
     }
 

@@ -1,5 +1,3 @@
-import BINWire
-
 /// A command of the management interface, as people type it for `opensips-cli`. Release 4.0 renamed all of them.
 package struct ServerCommand: Hashable, Sendable {
     private let formerName: String

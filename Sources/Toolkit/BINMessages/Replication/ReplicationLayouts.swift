@@ -1,5 +1,3 @@
-import BINWire
-
 /// The layouts in which one release sends its messages.
 package struct ReplicationLayouts: Sendable {
     package let contact: ContactLayout?

@@ -1,35 +1,35 @@
-public import BINWire
+package import BINWire
 
 /// The media relay of a dialog, with the flags of offer and answer (Spec/dialog-contexts.md, rtp_relay; 3.2 only).
-public struct RtpRelayOfferContext: Message {
-    public static let name: StaticString = "context"
+package struct RtpRelayOfferContext: Message {
+    package static let name: StaticString = "context"
 
-    public var relay = Text()
-    public var branch: Int32 = 0
-    public var state: Int32 = 0
-    public var set: Int32 = 0
-    public var node = Text()
-    public var offer = Flags()
-    public var answer = Flags()
+    package var relay = Text()
+    package var branch: Int32 = 0
+    package var state: Int32 = 0
+    package var set: Int32 = 0
+    package var node = Text()
+    package var offer = Flags()
+    package var answer = Flags()
 
     /// The relay flags of the offer or of the answer.
-    public struct Flags: Hashable, Sendable {
-        public var own = Text()
-        public var peer = Text()
-        public var address = Text()
-        public var type = Text()
-        public var interface = Text()
+    package struct Flags: Hashable, Sendable {
+        package var own = Text()
+        package var peer = Text()
+        package var address = Text()
+        package var type = Text()
+        package var interface = Text()
 
-        public init() {}
+        package init() {}
     }
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: RtpRelayLayout) -> MessageIdentity? {
+    package static func identity(in layout: RtpRelayLayout) -> MessageIdentity? {
         layout == .a ? layout.identity : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.text("relay", &relay, .plain, "name of the relay engine")
         try visitor.integer("branch", &branch, .plain, "number of the branch")
         try visitor.integer("state", &state, .relaySessionFlags, "1 disabled, 2 pending, 4 success, 8 late")
@@ -49,36 +49,36 @@ public struct RtpRelayOfferContext: Message {
 }
 
 /// The media relay of a dialog, with legs and copies of the media (Spec/dialog-contexts.md, rtp_relay; 3.3 and later).
-public struct RtpRelayContext: Message {
-    public static let name: StaticString = "context"
+package struct RtpRelayContext: Message {
+    package static let name: StaticString = "context"
 
     /// The engine that relays the media: `rtpproxy`, `rtpengine` or, in 3.6 and later, `route`.
-    public var relay = Text()
-    public var contextState: Int32 = 0
-    public var branch: Int32 = 0
-    public var sessionState: Int32 = 0
-    public var set: Int32 = 0
-    public var node = Text()
-    public var caller = RtpRelayLeg()
-    public var callee = RtpRelayLeg()
-    public var engineCopies: [RtpEngineCopy] = []
-    public var proxyCopies: [RtpProxyCopy] = []
+    package var relay = Text()
+    package var contextState: Int32 = 0
+    package var branch: Int32 = 0
+    package var sessionState: Int32 = 0
+    package var set: Int32 = 0
+    package var node = Text()
+    package var caller = RtpRelayLeg()
+    package var callee = RtpRelayLeg()
+    package var engineCopies: [RtpEngineCopy] = []
+    package var proxyCopies: [RtpProxyCopy] = []
     /// Copies of the media by engines other than rtpengine and rtpproxy. Servers never send any (DC-9).
-    public var otherCopies: [RtpOtherCopy] = []
+    package var otherCopies: [RtpOtherCopy] = []
     /// The Call-ID of the relayed session; empty if it is the Call-ID of the dialog.
-    public var callID = Text()
-    public var fromTag = Text()
-    public var toTag = Text()
-    public var flags = Text()
-    public var deletionFlags = Text()
+    package var callID = Text()
+    package var fromTag = Text()
+    package var toTag = Text()
+    package var flags = Text()
+    package var deletionFlags = Text()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: RtpRelayLayout) -> MessageIdentity? {
+    package static func identity(in layout: RtpRelayLayout) -> MessageIdentity? {
         layout == .b ? layout.identity : nil
     }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.text("relay", &relay, .plain, "name of the relay engine")
         try visitor.integer("ctxState", &contextState, .relayContextFlags, "state of the context")
         try visitor.integer("branch", &branch, .plain, "number of the branch")

@@ -1,15 +1,13 @@
-import BINWire
-
 /// The layouts of the packets that rtp_relay stores in dialog variables (Spec/dialog-contexts.md, rtp_relay).
-public enum RtpRelayLayout: UInt8, WireLayout {
+package enum RtpRelayLayout: UInt8, WireLayout {
     /// RR-A, 3.2: packets have version 1.
     case a
     /// RR-B, 3.3 and later: packets have version 4.
     case b
 
-    public var name: String { lettered("RR-") }
+    package var name: String { lettered("RR-") }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(3, 2))
         case .b: ReleaseSet(.from((3, 3), through: (4, 1)))

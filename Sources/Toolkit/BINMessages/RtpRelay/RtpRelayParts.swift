@@ -1,21 +1,21 @@
-public import BINWire
+package import BINWire
 
 /// One leg of a call whose media is relayed.
-public struct RtpRelayLeg: FieldGroup, Hashable {
-    public var index: Int32 = 0
-    public var state: Int32 = 0
-    public var tag = Text()
-    public var own = Text()
-    public var peer = Text()
-    public var address = Text()
-    public var type = Text()
-    public var interface = Text()
-    public var body = Text()
-    public var deletion = Text()
+package struct RtpRelayLeg: FieldGroup, Hashable {
+    package var index: Int32 = 0
+    package var state: Int32 = 0
+    package var tag = Text()
+    package var own = Text()
+    package var peer = Text()
+    package var address = Text()
+    package var type = Text()
+    package var interface = Text()
+    package var body = Text()
+    package var deletion = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.integer("index", &index, .plain, "number of the leg")
         try visitor.integer("state", &state, .relayLegFlags, "state of the leg: 1 disabled")
         try visitor.text("tag", &tag, .plain, "tag of the leg")
@@ -30,44 +30,44 @@ public struct RtpRelayLeg: FieldGroup, Hashable {
 }
 
 /// A copy of the relayed media, made by rtpengine.
-public struct RtpEngineCopy: FieldGroup, Hashable {
-    public var id = Text()
-    public var toTag = Text()
+package struct RtpEngineCopy: FieldGroup, Hashable {
+    package var id = Text()
+    package var toTag = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.text("id", &id, .plain, "id of the copy")
         try visitor.text("toTag", &toTag, .plain, "To tag of the subscription, empty if there is none yet")
     }
 }
 
 /// A copy of the relayed media, made by an engine other than rtpengine and rtpproxy. Servers never send it (DC-9).
-public struct RtpOtherCopy: FieldGroup, Hashable {
-    public var id = Text()
+package struct RtpOtherCopy: FieldGroup, Hashable {
+    package var id = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.text("id", &id, .plain, "id of the copy")
     }
 }
 
 /// A copy of the relayed media, made by rtpproxy.
-public struct RtpProxyCopy: FieldGroup, Hashable {
-    public var id = Text()
-    public var time: UInt64 = 0
-    public var mediaAddress = Text()
-    public var flags: Int32 = 0
-    public var sdpVersion: Int32 = 0
-    public var highestIndex: Int32 = 0
-    public var streamsMask: Int32 = 0
-    public var callerStreams: [RtpProxyStream] = []
-    public var calleeStreams: [RtpProxyStream] = []
+package struct RtpProxyCopy: FieldGroup, Hashable {
+    package var id = Text()
+    package var time: UInt64 = 0
+    package var mediaAddress = Text()
+    package var flags: Int32 = 0
+    package var sdpVersion: Int32 = 0
+    package var highestIndex: Int32 = 0
+    package var streamsMask: Int32 = 0
+    package var callerStreams: [RtpProxyStream] = []
+    package var calleeStreams: [RtpProxyStream] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.text("id", &id, .plain, "id of the copy")
         try visitor.value64("ts", &time, .unixTime, "Unix time of the start, in seconds")
         try visitor.text("mediaIp", &mediaAddress, .plain, "media address")
@@ -85,15 +85,15 @@ public struct RtpProxyCopy: FieldGroup, Hashable {
 }
 
 /// A media stream that rtpproxy copies.
-public struct RtpProxyStream: FieldGroup, Hashable {
-    public var port: Int32 = 0
-    public var index: Int32 = 0
-    public var flags: Int32 = 0
-    public var mediaNumber: Int32 = 0
+package struct RtpProxyStream: FieldGroup, Hashable {
+    package var port: Int32 = 0
+    package var index: Int32 = 0
+    package var flags: Int32 = 0
+    package var mediaNumber: Int32 = 0
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: RtpRelayLayout) throws(WireError) {
         try visitor.integer("port", &port, .plain, "port")
         try visitor.integer("index", &index, .plain, "number of the stream")
         try visitor.integer("flags", &flags, .copiedStreamFlags, "1 inactive, 2 started")

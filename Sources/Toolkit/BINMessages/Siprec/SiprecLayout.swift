@@ -1,9 +1,7 @@
-import BINWire
-
 /// The layouts of recording sessions (Spec/dialog-contexts.md, siprec).
 ///
 /// A session is a packet in a dialog variable. 3.5 and later also append it to packets about back-to-back entities.
-public enum SiprecLayout: UInt8, WireLayout, Comparable {
+package enum SiprecLayout: UInt8, WireLayout, Comparable {
     /// SR-A0, 2.4.0–2.4.6, 3.0.0–3.0.1: sessions have the Call-ID twice.
     case a0
     /// SR-A, 2.4.7 to the end of 2.4, 3.0.2 to the end of 3.0: sessions have the Call-ID once.
@@ -17,7 +15,7 @@ public enum SiprecLayout: UInt8, WireLayout, Comparable {
     /// SR-E, 3.6 and later: a dialog can have several sessions, each with the name of its instance.
     case e
 
-    public var name: String {
+    package var name: String {
         switch self {
         case .a0: "SR-A0"
         case .a: "SR-A"
@@ -28,7 +26,7 @@ public enum SiprecLayout: UInt8, WireLayout, Comparable {
         }
     }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a0: ReleaseSet(.series(2, 4, 0...6), .series(3, 0, 0...1))
         case .a: ReleaseSet(.series(2, 4, 7...), .series(3, 0, 2...))
@@ -59,9 +57,9 @@ public enum SiprecLayout: UInt8, WireLayout, Comparable {
 }
 
 /// The maximum lengths of lists in a recording session, and the size of its identifiers.
-public enum SiprecLimits {
+package enum SiprecLimits {
     /// The maximum number of participants: siprec keeps only the two ends of a call.
-    public static let participants: Int32 = 2
+    package static let participants: Int32 = 2
     /// The size of an identifier in bytes: 16 bytes encoded in base64.
     static let identifierSize: Int32 = 24
     static let streams = PacketCapacity.elements(ofAtLeast: 34)

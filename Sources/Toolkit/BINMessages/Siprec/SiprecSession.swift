@@ -1,36 +1,36 @@
-public import BINWire
+package import BINWire
 
 /// A recording session that siprec sends to a recording server.
-public struct SiprecSession: FieldGroup, Hashable {
-    public var time: UInt64 = 0
+package struct SiprecSession: FieldGroup, Hashable {
+    package var time: UInt64 = 0
     /// The name of the recording instance. Sent by 3.6 and later.
-    public var instance = Text()
-    public var sdpVersion: Int32 = 0
+    package var instance = Text()
+    package var sdpVersion: Int32 = 0
     /// The state flags of the session. Sent by 3.3 and later.
-    public var flags: Int32 = 0
+    package var flags: Int32 = 0
     /// The RTP proxy that copies the media. Sent up to 3.2.
-    public var rtpProxy = Text()
-    public var mediaAddress = Text()
-    public var recordingServer = Text()
-    public var group = Text()
+    package var rtpProxy = Text()
+    package var mediaAddress = Text()
+    package var recordingServer = Text()
+    package var group = Text()
     /// XML that siprec adds to the `<group>` element of the recording metadata. Sent by 3.5 and later.
-    public var groupExtension = Text()
+    package var groupExtension = Text()
     /// XML that siprec adds to the `<session>` element of the recording metadata. Sent by 3.5 and later.
-    public var sessionExtension = Text()
+    package var sessionExtension = Text()
     /// The socket towards the recording server, `proto:host:port`.
-    public var socket = Text()
-    public var identifier = Text()
-    public var entityKey = Text()
-    public var fromTag = Text()
-    public var toTag = Text()
-    public var callID = Text()
+    package var socket = Text()
+    package var identifier = Text()
+    package var entityKey = Text()
+    package var fromTag = Text()
+    package var toTag = Text()
+    package var callID = Text()
     /// A copy of ``callID``. Sent only in layout SR-A0.
-    public var repeatedCallID = Text()
-    public var participants: [SiprecParticipant] = []
+    package var repeatedCallID = Text()
+    package var participants: [SiprecParticipant] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
         try visitor.value64("ts", &time, .unixTime, "Unix time of the start, in seconds")
         if layout.hasInstance { try visitor.text("instance", &instance, .plain, "name of the instance") }
         try visitor.integer("version", &sdpVersion, .plain, "version counter of the session description")
@@ -63,26 +63,26 @@ public struct SiprecSession: FieldGroup, Hashable {
     }
 
     /// Returns whether the identifiers are valid text and, in SR-A0, both Call-IDs are the same.
-    public func isPlausible(in layout: SiprecLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: SiprecLayout, source: RawSpan) -> Bool {
         guard let first = callID.string(in: source), identifier.string(in: source) != nil else { return false }
         return !layout.repeatsCallID || repeatedCallID.string(in: source) == first
     }
 }
 
 /// A participant of a recorded call.
-public struct SiprecParticipant: FieldGroup, Hashable {
-    public var kind: Int32 = 0
-    public var xml = Text()
-    public var aor = Text()
-    public var name = Text()
-    public var identifier = Text()
+package struct SiprecParticipant: FieldGroup, Hashable {
+    package var kind: Int32 = 0
+    package var xml = Text()
+    package var aor = Text()
+    package var name = Text()
+    package var identifier = Text()
     /// The time at which the participant joined. Sent by 3.1 and later.
-    public var time: UInt64 = 0
-    public var streams: [SiprecStream] = []
+    package var time: UInt64 = 0
+    package var streams: [SiprecStream] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
         try visitor.integer("kind", &kind, .participantKind, "0 XML value, otherwise name and address")
         if visitor.begin(.equals(0), on: "kind", value: kind) {
             try visitor.text("xmlVal", &xml, .plain, "the participant as XML")
@@ -105,16 +105,16 @@ public struct SiprecParticipant: FieldGroup, Hashable {
 }
 
 /// A media stream of a participant in a recorded call.
-public struct SiprecStream: FieldGroup, Hashable {
-    public var label: Int32 = 0
-    public var index: Int32 = 0
-    public var identifier = Text()
+package struct SiprecStream: FieldGroup, Hashable {
+    package var label: Int32 = 0
+    package var index: Int32 = 0
+    package var identifier = Text()
     /// The media section of the session description. Sent up to 3.2.
-    public var body = Text()
+    package var body = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
         try visitor.integer("label", &label, .plain, "label of the stream")
         try visitor.integer("medianum", &index, .plain, "number of the stream in the session description")
         try visitor.fixedText(
@@ -124,33 +124,33 @@ public struct SiprecStream: FieldGroup, Hashable {
 }
 
 /// The only recording session of a dialog (Spec/dialog-contexts.md, siprec; up to 3.5).
-public struct SiprecSessionContext: SingleGroupMessage {
-    public static let name: StaticString = "session"
+package struct SiprecSessionContext: SingleGroupMessage {
+    package static let name: StaticString = "session"
 
-    public var content = SiprecSession()
+    package var content = SiprecSession()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: SiprecLayout) -> MessageIdentity? { layout < .e ? layout.identity : nil }
+    package static func identity(in layout: SiprecLayout) -> MessageIdentity? { layout < .e ? layout.identity : nil }
 }
 
 /// All recording sessions of a dialog (Spec/dialog-contexts.md, siprec; 3.6 and later).
-public struct SiprecContext: Message {
-    public static let name: StaticString = "context"
+package struct SiprecContext: Message {
+    package static let name: StaticString = "context"
 
-    public var sessions: [SiprecSession] = []
+    package var sessions: [SiprecSession] = []
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: SiprecLayout) -> MessageIdentity? { layout >= .e ? layout.identity : nil }
+    package static func identity(in layout: SiprecLayout) -> MessageIdentity? { layout >= .e ? layout.identity : nil }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: SiprecLayout) throws(WireError) {
         try visitor.records(
             "sessions", &sessions, countedBy: "sessionsCount", atMost: SiprecLimits.sessions, in: layout,
             "the recording sessions")
     }
 
-    public func isPlausible(in layout: SiprecLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: SiprecLayout, source: RawSpan) -> Bool {
         sessions.allSatisfy { $0.isPlausible(in: layout, source: source) }
     }
 }

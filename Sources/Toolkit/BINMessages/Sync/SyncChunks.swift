@@ -6,7 +6,7 @@ public import BINWire
 /// 3.0.0) it has no size: it ends where its message ends (CL-59). This type hides the difference.
 public struct SyncChunks: Sendable {
     /// The number that precedes the content of each chunk.
-    public static let marker: Int32 = 101_010_101
+    package static let marker: Int32 = 101_010_101
 
     /// The position of each chunk's content in the packet. A content can be empty (CL-57).
     public private(set) var contents: [Range<Int>] = []
@@ -50,7 +50,7 @@ public struct SyncChunks: Sendable {
     }
 
     /// Finds the chunks of a decoded sync packet. Each chunk holds one `message` in the layout `content`.
-    public init<M: Message>(
+    package init<M: Message>(
         of sync: SyncPacket, in layout: ClustererLayout, _ bytes: RawSpan, holding message: M.Type, in content: M.Layout
     ) {
         self.init(bytes, range: sync.chunks.range, isSized: layout.syncVersion >= 2) { rest throws(WireError) in

@@ -1,29 +1,29 @@
-public import BINWire
+package import BINWire
 
 /// A CANCEL for a transaction of another node. Includes the positions of the Via parts that identify the transaction
 /// (Spec/tm.md, type 3).
-public struct TransactionCancel: Message {
-    public static let name: StaticString = "TM_CLUSTER_AUTO_CANCEL"
+package struct TransactionCancel: Message {
+    package static let name: StaticString = "TM_CLUSTER_AUTO_CANCEL"
 
-    public var received = ReceivedMessage()
+    package var received = ReceivedMessage()
     /// The position of the branch parameter in the top Via.
-    public var branch = MessagePart()
+    package var branch = MessagePart()
     /// The position of the host in the top Via.
-    public var host = MessagePart()
+    package var host = MessagePart()
     /// The position of the transport in the top Via.
-    public var transport = MessagePart()
-    public var port: Int32 = 0
+    package var transport = MessagePart()
+    package var port: Int32 = 0
     /// The Reason header fields that the receiver adds to the CANCELs that it sends.
-    public var reason = Text()
-    public var hashIndex: Int32 = 0
+    package var reason = Text()
+    package var hashIndex: Int32 = 0
 
     /// The position of a part of the SIP message, in bytes.
-    public struct MessagePart: Hashable, Sendable {
+    package struct MessagePart: Hashable, Sendable {
         /// The offset from the beginning of the SIP message; 0 if the message does not have this part.
-        public var offset: Int32 = 0
-        public var length: Int32 = 0
+        package var offset: Int32 = 0
+        package var length: Int32 = 0
 
-        public init() {}
+        package init() {}
 
         /// Returns whether the part lies within `message` or is missing.
         func lies(in message: Text) -> Bool {
@@ -33,11 +33,11 @@ public struct TransactionCancel: Message {
         }
     }
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 3) }
+    package static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 3) }
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: TransactionLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: TransactionLayout) throws(WireError) {
         try received.fields(&visitor, in: layout)
         try visitor.integer("viaBranchOff", &branch.offset, .plain, "offset of the Via branch in message, 0 for none")
         try TransactionCancel.lengthField(
@@ -66,7 +66,7 @@ public struct TransactionCancel: Message {
         }
     }
 
-    public func isPlausible(in layout: TransactionLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: TransactionLayout, source: RawSpan) -> Bool {
         received.isPlausible(in: layout, source: source)
             && branch.lies(in: received.message) && host.lies(in: received.message)
             && transport.lies(in: received.message)

@@ -1,7 +1,7 @@
-public import BINWire
+package import BINWire
 
 /// The layouts of transaction messages between nodes that share an anycast address (Spec/tm.md). All have version 0.
-public enum TransactionLayout: UInt8, WireLayout {
+package enum TransactionLayout: UInt8, WireLayout {
     /// TM-A, 2.4.0–2.4.5: the length of a part of the Via is sent even if the part is missing.
     case a
     /// TM-B, 2.4.6 to the end of 2.4, 3.0.0–3.0.4, 3.1.0–3.1.1: the length of a missing Via part is left out.
@@ -9,9 +9,9 @@ public enum TransactionLayout: UInt8, WireLayout {
     /// TM-C, 3.0.5, 3.1.2 and later: a socket that has a tag is sent as the tag, with port 0.
     case c
 
-    public var name: String { lettered("TM-") }
+    package var name: String { lettered("TM-") }
 
-    public var releases: ReleaseSet {
+    package var releases: ReleaseSet {
         switch self {
         case .a: ReleaseSet(.series(2, 4, 0...5))
         case .b: ReleaseSet(.series(2, 4, 6...), .series(3, 0, 0...4), .series(3, 1, 0...1))
@@ -25,19 +25,19 @@ public enum TransactionLayout: UInt8, WireLayout {
 }
 
 /// A received SIP message that is forwarded to the node with its transaction.
-public struct ReceivedMessage: FieldGroup, Hashable {
+package struct ReceivedMessage: FieldGroup, Hashable {
     /// The number of the transport protocol. Only 3.5 and later send 7, IPsec.
-    public var transport: Int32 = 0
-    public var socket = Text()
-    public var port: Int32 = 0
+    package var transport: Int32 = 0
+    package var socket = Text()
+    package var port: Int32 = 0
     /// The address of the SIP sender, as a memory image: see ``RawAddress``.
-    public var sourceAddress = Text()
-    public var sourcePort: Int32 = 0
-    public var message = Text()
+    package var sourceAddress = Text()
+    package var sourcePort: Int32 = 0
+    package var message = Text()
 
-    public init() {}
+    package init() {}
 
-    public mutating func fields(_ visitor: inout some Visitor, in layout: TransactionLayout) throws(WireError) {
+    package mutating func fields(_ visitor: inout some Visitor, in layout: TransactionLayout) throws(WireError) {
         try visitor.integer(
             "proto", &transport, .transport,
             "transport of the receiving socket: 1 UDP, 2 TCP, 3 TLS, 4 SCTP, 5 WS, 6 WSS, 7 IPsec")
@@ -56,7 +56,7 @@ public struct ReceivedMessage: FieldGroup, Hashable {
     }
 
     /// Returns whether address and message are valid. Port 0 is valid only for releases that send the tag of a socket.
-    public func isPlausible(in layout: TransactionLayout, source: RawSpan) -> Bool {
+    package func isPlausible(in layout: TransactionLayout, source: RawSpan) -> Bool {
         guard let address = try? sourceAddress.bytes(in: source), let message = try? message.bytes(in: source) else {
             return false
         }
@@ -67,23 +67,23 @@ public struct ReceivedMessage: FieldGroup, Hashable {
 }
 
 /// A SIP reply, forwarded to the node that the Via parameter `cid` names (Spec/tm.md, type 1).
-public struct TransactionReply: SingleGroupMessage {
-    public static let name: StaticString = "TM_CLUSTER_REPLY"
+package struct TransactionReply: SingleGroupMessage {
+    package static let name: StaticString = "TM_CLUSTER_REPLY"
 
-    public var content = ReceivedMessage()
+    package var content = ReceivedMessage()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 1) }
+    package static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 1) }
 }
 
 /// An ACK or CANCEL of a transaction that the sender does not know (Spec/tm.md, type 2).
-public struct TransactionRequest: SingleGroupMessage {
-    public static let name: StaticString = "TM_CLUSTER_REQUEST"
+package struct TransactionRequest: SingleGroupMessage {
+    package static let name: StaticString = "TM_CLUSTER_REQUEST"
 
-    public var content = ReceivedMessage()
+    package var content = ReceivedMessage()
 
-    public init() {}
+    package init() {}
 
-    public static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 2) }
+    package static func identity(in layout: TransactionLayout) -> MessageIdentity? { layout.identity(type: 2) }
 }

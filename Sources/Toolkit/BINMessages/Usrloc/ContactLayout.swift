@@ -1,6 +1,7 @@
 public import BINWire
 
 /// The layouts of contact replication (Spec/usrloc.md, layout matrix).
+@nonexhaustive
 public enum ContactLayout: UInt8, WireLayout, Comparable {
     /// U-A, 2.1: packets have no version, and do not name the sender.
     case a

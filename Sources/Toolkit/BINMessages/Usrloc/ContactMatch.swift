@@ -7,7 +7,7 @@ public struct ContactMatch: FieldGroup, Hashable {
     public var parameters = TextList()
 
     /// The maximum number of URI parameters that receivers accept.
-    public static let parameterLimit: Int32 = 64
+    package static let parameterLimit: Int32 = 64
 
     public init() {}
 

@@ -4,7 +4,7 @@ import BINWire
 ///
 /// The text is a sequence of records that end with `|`. In names and values, `\` escapes `|`, `#` and `\`.
 public enum DialogText {
-    public enum Form: Hashable, Sendable {
+    package enum Form: Hashable, Sendable {
         /// The form up to 3.3, `name#value|`.
         case untyped
         /// The form of 3.4 and later, `name#T#value|`, where T is the ``Record/type``.
@@ -12,7 +12,7 @@ public enum DialogText {
     }
 
     /// Parses all records of `text`. Returns nil if one is not readable. ``write(_:_:)`` is the inverse.
-    public static func records(_ text: RawSpan, _ form: Form) -> [Record]? {
+    package static func records(_ text: RawSpan, _ form: Form) -> [Record]? {
         let records = records(keepingUnreadable: text, form)
         return records.allSatisfy(\.isReadable) ? records : nil
     }
@@ -45,7 +45,7 @@ public enum DialogText {
     }
 
     /// Returns the text of some records. Those that are not readable keep their bytes in both forms.
-    public static func write(_ records: [Record], _ form: Form) -> [UInt8] {
+    package static func write(_ records: [Record], _ form: Form) -> [UInt8] {
         var text: [UInt8] = []
         for record in records {
             guard !record.isRest else {
@@ -142,9 +142,9 @@ public enum DialogText {
 }
 
 /// The notation of profile names in dialogs: a name, followed by a suffix if the profile is shared.
-public enum DialogProfile {
+package enum DialogProfile {
     /// Splits off the suffix of a shared profile: `/b` if shared over BIN, `/s` if shared over a cachedb.
-    public static func split(_ name: [UInt8]) -> (name: [UInt8], suffix: String) {
+    package static func split(_ name: [UInt8]) -> (name: [UInt8], suffix: String) {
         guard name.count >= 2, name[name.count - 2] == UInt8(ascii: "/") else { return (name, "") }
         switch name[name.count - 1] {
         case UInt8(ascii: "b"): return (Array(name.dropLast(2)), "/b")

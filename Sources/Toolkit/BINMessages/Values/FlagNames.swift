@@ -1,12 +1,12 @@
 /// The names of the bits in an integer that holds flags.
-public struct FlagNames: Hashable, Sendable {
+package struct FlagNames: Hashable, Sendable {
     /// The name of each bit, beginning with the lowest; empty for a bit without a name.
-    public let names: [String]
+    package let names: [String]
     /// The name of the value whose 32 bits are all set; nil if it has no special meaning.
-    public let nameOfAll: String?
+    package let nameOfAll: String?
 
     /// Returns the names of the bits in `value`, lowest first. Bit 7, for example, is `bit7` if it has no name.
-    public func names(in value: Int32) -> [String] {
+    package func names(in value: Int32) -> [String] {
         var result: [String] = []
         forEachName(in: value) { result.append($0) }
         return result
@@ -24,7 +24,7 @@ public struct FlagNames: Hashable, Sendable {
     }
 
     /// Returns the number whose bits have the given names, or nil if a name is unknown.
-    public func value(of names: some Sequence<String>) -> Int32? {
+    package func value(of names: some Sequence<String>) -> Int32? {
         var bits: UInt32 = 0
         for name in names {
             if name == nameOfAll { return -1 }
@@ -40,39 +40,39 @@ public struct FlagNames: Hashable, Sendable {
     }
 
     /// The SIP methods that a contact accepts (Spec/usrloc.md, methods). If all bits are set, the methods are unknown.
-    public static let methods = FlagNames(
+    package static let methods = FlagNames(
         names: [
             "INVITE", "CANCEL", "ACK", "BYE", "INFO", "OPTIONS", "UPDATE", "REGISTER", "MESSAGE", "SUBSCRIBE", "NOTIFY",
             "PRACK", "REFER", "PUBLISH", "OTHER",
         ], nameOfAll: "ALL")
 
     /// Flags of a contact (Spec/usrloc.md, flags).
-    public static let contact = FlagNames(names: ["memoryOnly", "extraHop", "pushNotification"], nameOfAll: nil)
+    package static let contact = FlagNames(names: ["memoryOnly", "extraHop", "pushNotification"], nameOfAll: nil)
 
     /// Flags of a rate-limit pipe (Spec/ratelimit.md, flags).
-    public static let pipe = FlagNames(names: ["bin", "cachedb"], nameOfAll: nil)
+    package static let pipe = FlagNames(names: ["bin", "cachedb"], nameOfAll: nil)
 
     /// Flags of a dialog in 2.4 and later (Spec/dialog.md, flags).
-    public static let dialog = dialogFlags(bit7: "loadedFromDB")
+    package static let dialog = dialogFlags(bit7: "loadedFromDB")
 
     /// Flags of a dialog up to 2.3, where bit 7 has another meaning.
-    public static let dialogBefore2_4 = dialogFlags(bit7: "topologyHiding")
+    package static let dialogBefore2_4 = dialogFlags(bit7: "topologyHiding")
 
     /// Status of a load-balancer destination or of a gateway (Spec/load_balancer.md, Spec/drouting.md).
-    public static let destination = FlagNames(names: ["", "", "disabled", "noAutoEnable"], nameOfAll: nil)
+    package static let destination = FlagNames(names: ["", "", "disabled", "noAutoEnable"], nameOfAll: nil)
 
     /// Status of a carrier up to 3.0 (Spec/drouting.md).
-    public static let carrierBefore3_1 = FlagNames(names: ["", "", "off"], nameOfAll: nil)
+    package static let carrierBefore3_1 = FlagNames(names: ["", "", "off"], nameOfAll: nil)
 
     /// Status of a carrier in 3.1 and later (Spec/drouting.md).
-    public static let carrier = FlagNames(names: ["", "off"], nameOfAll: nil)
+    package static let carrier = FlagNames(names: ["", "off"], nameOfAll: nil)
 
     /// State of a dispatcher destination (Spec/dispatcher.md).
-    public static let dispatcher = FlagNames(
+    package static let dispatcher = FlagNames(
         names: ["inactive", "probing", "resetFailures", "dirty", "permanentProbing"], nameOfAll: nil)
 
     /// The source of a presence record, and whether it publishes or subscribes (Spec/pua.md, flag).
-    public static let pua = FlagNames(
+    package static let pua = FlagNames(
         names: [
             "UL_PUBLISH", "BLA_PUBLISH", "BLA_SUBSCRIBE", "XMPP_PUBLISH", "XMPP_SUBSCRIBE", "XMPP_INITIAL_SUBS",
             "MI_PUBLISH", "MI_ASYN_PUBLISH", "MI_SUBSCRIBE", "RLS_SUBSCRIBE", "DIALOG_PUBLISH", "CALLINFO_PUBLISH",
@@ -80,34 +80,34 @@ public struct FlagNames: Hashable, Sendable {
         ], nameOfAll: nil)
 
     /// Event packages (Spec/pua.md, event).
-    public static let puaEvents = FlagNames(
+    package static let puaEvents = FlagNames(
         names: [
             "PRESENCE", "PWINFO", "BLA", "MSGSUM", "CONFERENCE", "XCAPDIFF", "DIALOG", "CALLINFO", "REGINFO",
         ], nameOfAll: nil)
 
     /// Flags of a media copy (Spec/b2b.md, media_exchange).
-    public static let copy = FlagNames(names: ["siprec", "disabled", "callerLeg", "calleeLeg"], nameOfAll: nil)
+    package static let copy = FlagNames(names: ["siprec", "disabled", "callerLeg", "calleeLeg"], nameOfAll: nil)
 
     /// Flags of a client of the SDP demultiplexer (Spec/b2b.md, b2b_sdp_demux).
-    public static let demuxClient = FlagNames(
+    package static let demuxClient = FlagNames(
         names: ["early", "started", "pending", "replicated", "cancel"], nameOfAll: nil)
 
     /// Flags of a recording session (Spec/dialog-contexts.md, siprec).
-    public static let siprec = FlagNames(
+    package static let siprec = FlagNames(
         names: ["started", "dialogCallbacks", "paused", "ongoing", "late", "answered"], nameOfAll: nil)
 
     /// State of an rtp_relay context (Spec/dialog-contexts.md, rtp_relay).
-    public static let relayContext = FlagNames(names: ["engaged", "established", "pending", "b2b"], nameOfAll: nil)
+    package static let relayContext = FlagNames(names: ["engaged", "established", "pending", "b2b"], nameOfAll: nil)
 
     /// State of an rtp_relay session. `ongoing` occurs only in 3.3 and later, `disabled` only in 3.2.
-    public static let relaySession = FlagNames(
+    package static let relaySession = FlagNames(
         names: ["disabled", "pending", "success", "late", "ongoing"], nameOfAll: nil)
 
     /// State of one call leg in an rtp_relay session.
-    public static let relayLeg = FlagNames(names: ["disabled"], nameOfAll: nil)
+    package static let relayLeg = FlagNames(names: ["disabled"], nameOfAll: nil)
 
     /// Flags of a copied RTP stream.
-    public static let copiedStream = FlagNames(names: ["inactive", "started"], nameOfAll: nil)
+    package static let copiedStream = FlagNames(names: ["inactive", "started"], nameOfAll: nil)
 
     private static func dialogFlags(bit7: String) -> FlagNames {
         FlagNames(
@@ -122,7 +122,7 @@ public struct FlagNames: Hashable, Sendable {
 
 extension Meaning {
     /// The names of the bits; nil unless the value consists of flags.
-    public var flagNames: FlagNames? {
+    package var flagNames: FlagNames? {
         switch self {
         case .methods: .methods
         case .contactFlags: .contact
@@ -147,7 +147,7 @@ extension Meaning {
     }
 
     /// The names of the values from `base` upwards; nil if the values have no names.
-    public var numberNames: (base: Int64, names: [String])? {
+    package var numberNames: (base: Int64, names: [String])? {
         switch self {
         case .linkState: (0, ["up", "down"])
         case .capabilityState: (0, ["not synced", "synced"])
@@ -170,7 +170,7 @@ extension Meaning {
     }
 
     /// Returns the name of a number; nil if it has none.
-    public func name(of value: Int64) -> String? {
+    package func name(of value: Int64) -> String? {
         if self == .method {
             let names = FlagNames.methods.names(in: Int32(truncatingIfNeeded: value))
             return names.count == 1 ? names[0] : nil

@@ -1,9 +1,9 @@
 import BINWire
 
 /// The hash of AoRs and Call-IDs that is part of contact ids and dialog ids (Spec/usrloc.md, hash).
-public enum KeyHash {
+package enum KeyHash {
     /// Returns the hash of `bytes`. In a table of 2ⁿ slots, its low n bits are the number of the slot.
-    public static func hash(_ bytes: RawSpan) -> UInt32 {
+    package static func hash(_ bytes: RawSpan) -> UInt32 {
         var hash: UInt32 = 0
         var position = 0
         while position + 4 <= bytes.byteCount {

@@ -1,7 +1,7 @@
-public import BINWire
+package import BINWire
 
 /// Named values, such as those of a JSON object, from which a ``Composer`` builds a message.
-public protocol FieldSource {
+package protocol FieldSource {
     /// The names of all values. A message is composed only in a layout that has a field for each name.
     var names: [String] { get }
     /// Returns the value of an integer field, or nil if no integer has that name.
@@ -23,10 +23,10 @@ package protocol FormSource: FieldSource {
 }
 
 /// Builds a message from named values, such as those in the JSON output of the tools. The texts are in `arena`.
-public struct Composer: FieldVisitor {
+package struct Composer: FieldVisitor {
     package private(set) var arena = TextArena()
     /// The field that had no suitable value, if composing failed.
-    public private(set) var failedField: String?
+    package private(set) var failedField: String?
     /// If ``failedField`` begins a block of optional fields at the end of the message, the number of that block.
     private(set) var failedRemainder: Int?
 
@@ -95,48 +95,48 @@ public struct Composer: FieldVisitor {
         return (source as? any FormSource)?.records(field)
     }
 
-    public mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         // A growing struct has its latest version, unless the source names another one.
         if field.form == .version, !source.names.contains(field.name.description) { return }
         value = try self.value(field, number(field).flatMap { Int32(exactly: $0) })
     }
 
-    public mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         value = arena.add(try self.value(field, source.bytes(visit(field.name), field.meaning)))
     }
 
-    public mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
+    package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
         let name = visit(field.name)
         let bytes = field.form == .plain ? source.bytes(name, field.meaning) : (source as? any FormSource)?.bytes(field)
         value = arena.add(try self.value(field, bytes?.count == Int(size) ? bytes : nil))
     }
 
-    public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
+    package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         value = UInt64(bitPattern: try self.value(field, number(field)))
     }
 
-    public mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         try integer(field, &value)
     }
 
     /// Ignores the count, because the length of the list itself is used.
-    public mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) {
+    package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) {
         _ = visit(field.name)
     }
 
-    public mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
+    package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
         let numbers = source.integers(visit(field.name))
         let exact = numbers?.compactMap { Int32(exactly: $0) }
         values = try value(field, exact?.count == numbers?.count ? exact : nil)
     }
 
-    public mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
+    package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         let texts = source.texts(visit(field.name))
         let areShort = texts?.allSatisfy { $0.count <= Int(UInt16.max) } == true
         values = arena.addList(try value(field, areShort ? texts : nil))
     }
 
-    public mutating func records<Group: FieldGroup>(
+    package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
         let records = try value(field, elements(field))
@@ -150,26 +150,26 @@ public struct Composer: FieldVisitor {
         }
     }
 
-    public mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         try text(field, &value)
     }
 
-    public mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
+    package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         condition.holds(for: text, in: arena.span)
     }
 
-    public mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
+    package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
         isPresent = !absentRemainders.contains(remainders)
         if isPresent { failedRemainder = remainders }
         remainders += 1
         return isPresent
     }
 
-    public mutating func beginGroup(_ name: StaticString) {
+    package mutating func beginGroup(_ name: StaticString) {
         push(source.group(visit(name)) ?? NoFields())
     }
 
-    public mutating func endGroup() { pop() }
+    package mutating func endGroup() { pop() }
 }
 
 /// The source of a group that has no values.

@@ -1,36 +1,36 @@
-public import BINWire
+package import BINWire
 
 /// Reads a message from its bytes.
 ///
 /// For speed, a decoder ignores field names and copies no text. To find the field that could not be read, run a
 /// ``Describer`` over the same bytes.
-public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
+package struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     var cursor: FieldCursor
 
     @inline(__always)
     @_lifetime(copy cursor)
-    public init(_ cursor: consuming FieldCursor) { self.cursor = cursor }
+    package init(_ cursor: consuming FieldCursor) { self.cursor = cursor }
 
     /// Throws an error if bytes are left after the last field.
     @inline(__always)
-    public func finish() throws(WireError) {
+    package func finish() throws(WireError) {
         guard cursor.isAtEnd else { throw WireError(.trailingBytes, at: cursor.offset) }
     }
 
     /// The offset of the next unread byte.
-    public var offset: Int { cursor.offset }
+    package var offset: Int { cursor.offset }
 
     @inline(__always)
-    public mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         value = try cursor.readInt32()
     }
 
     @inline(__always)
-    public mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         value = try cursor.readText()
     }
 
-    public mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
+    package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
         let offset = cursor.offset
         let text = try cursor.readText()
         guard text.length == UInt32(bitPattern: size) else { throw WireError(.wrongValueSize, at: offset) }
@@ -38,23 +38,23 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
-    public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
+    package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         value = try cursor.readValue64()
     }
 
     @inline(__always)
-    public mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         value = try cursor.readValue32()
     }
 
     @inline(__always)
-    public mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
+    package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
         let offset = cursor.offset
         value = try cursor.readInt32()
         guard value >= 0, value <= limit else { throw WireError(.countOutOfRange, at: offset) }
     }
 
-    public mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
+    package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
         guard Int(count) <= cursor.remaining / 4 else { throw WireError(.integerPastEnd, at: cursor.offset) }
         values.removeAll(keepingCapacity: true)
         values.reserveCapacity(Int(count))
@@ -62,14 +62,14 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
-    public mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
+    package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         let start = cursor.offset
         for _ in 0..<count { _ = try cursor.readText() }
         values = TextList(extent: Text(start..<cursor.offset), count: count)
     }
 
     @inline(__always)
-    public mutating func records<Group: FieldGroup>(
+    package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
         if let count {
@@ -107,17 +107,17 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
         values.append(group)
     }
 
-    public mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         value = try cursor.readBytes(cursor.remaining)
     }
 
     @inline(__always)
-    public mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
+    package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         condition.holds(for: text, in: cursor.bytes)
     }
 
     @inline(__always)
-    public mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
+    package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
         isPresent = !cursor.isAtEnd
         return isPresent
     }

@@ -1,28 +1,28 @@
-public import BINWire
+package import BINWire
 
 /// Decodes a message and lists each field with its name, offset and value.
 ///
 /// If a field cannot be read, the list holds the fields before it, and ``failedField`` has its name.
-public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
+package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     var decoder: Decoder
     private var nodes: [FieldNode]
     /// The closing nodes of all open lists and groups, innermost last.
     private var open: [FieldNode] = []
     /// The name of the field that could not be read.
-    public private(set) var failedField: StaticString?
+    package private(set) var failedField: StaticString?
 
     /// Creates a describer that appends to `nodes`. ``finish()`` returns the extended list.
     @_lifetime(copy cursor)
-    public init(_ cursor: consuming FieldCursor, appendingTo nodes: consuming [FieldNode] = []) {
+    package init(_ cursor: consuming FieldCursor, appendingTo nodes: consuming [FieldNode] = []) {
         self.decoder = Decoder(cursor)
         self.nodes = nodes
     }
 
     /// The offset of the next unread byte.
-    public var offset: Int { decoder.offset }
+    package var offset: Int { decoder.offset }
 
     /// Returns the list of fields. Closes lists and groups that an error left open.
-    public consuming func finish() -> [FieldNode] {
+    package consuming func finish() -> [FieldNode] {
         while let end = open.popLast() { nodes.append(end) }
         return nodes
     }
@@ -57,46 +57,46 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
-    public mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.integer(field, &value)
         add(.integer, field, from: start, value: Int64(value))
     }
 
     @inline(__always)
-    public mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         let start = start(field)
         try decoder.text(field, &value)
         add(.text, field, from: start, text: value)
     }
 
-    public mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
+    package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
         let start = start(field)
         try decoder.fixedText(field, &value, size: size)
         add(.text, field, from: start, text: value)
     }
 
     @inline(__always)
-    public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
+    package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         let start = start(field)
         try decoder.value64(field, &value)
         add(.value64, field, from: start, value: Int64(bitPattern: value))
     }
 
     @inline(__always)
-    public mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
+    package mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.value32(field, &value)
         add(.value32, field, from: start, value: Int64(value))
     }
 
-    public mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
+    package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
         let start = start(field)
         try decoder.count(field, &value, atMost: limit)
         add(.count, field, from: start, value: Int64(value))
     }
 
-    public mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
+    package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
         let start = start(field)
         try decoder.integers(field, &values, count: count)
         failedField = nil
@@ -109,7 +109,7 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         end()
     }
 
-    public mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
+    package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         begin(.beginList, .endList, field.name)
         let start = offset
         for _ in 0..<count {
@@ -120,7 +120,7 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         values = TextList(extent: Text(start..<offset), count: count)
     }
 
-    public mutating func records<Group: FieldGroup>(
+    package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
         if field.form == .optional || field.form == .list { return try elements(field, &values, count ?? 0, layout) }
@@ -156,7 +156,7 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         if field.form == .list || count == 0 { end() }
     }
 
-    public mutating func sized<Group: FieldGroup>(
+    package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
         let start = start(field)
@@ -170,19 +170,19 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         end()
     }
 
-    public mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
+    package mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         let start = offset
         try decoder.rest(field, &value)
         add(.bytes, field, from: start, text: value)
     }
 
-    public mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
+    package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         decoder.begin(condition, on: field, text: text)
     }
 
-    public mutating func beginRemainder(_ isPresent: inout Bool) -> Bool { decoder.beginRemainder(&isPresent) }
+    package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool { decoder.beginRemainder(&isPresent) }
 
-    public mutating func beginGroup(_ name: StaticString) { begin(.beginGroup, .endGroup, name) }
+    package mutating func beginGroup(_ name: StaticString) { begin(.beginGroup, .endGroup, name) }
 
-    public mutating func endGroup() { end() }
+    package mutating func endGroup() { end() }
 }

@@ -90,7 +90,7 @@ public struct FieldNode: Hashable, Sendable {
 
     /// Whether the node is a field. Otherwise it begins or ends a list or group.
     @inlinable
-    public var isField: Bool { kind.rawValue <= Kind.bytes.rawValue }
+    package var isField: Bool { kind.rawValue <= Kind.bytes.rawValue }
 
     /// Whether the node ends a list or group.
     package var isEnd: Bool { kind == .endList || kind == .endRecords || kind == .endRecord || kind == .endGroup }

@@ -1,9 +1,9 @@
-public import BINWire
+package import BINWire
 
 /// The declaration of a field: its name, wire format and meaning, without a value.
-public struct FieldDeclaration: Hashable, Sendable {
+package struct FieldDeclaration: Hashable, Sendable {
     /// The wire format of a field.
-    public indirect enum Shape: Hashable, Sendable {
+    package indirect enum Shape: Hashable, Sendable {
         /// A 32-bit integer.
         case integer
         /// A length-prefixed string of any length.
@@ -35,12 +35,12 @@ public struct FieldDeclaration: Hashable, Sendable {
     }
 
     /// The name of the field or group. For a condition, the field that it depends on; for a remainder, empty.
-    public let name: String
-    public let shape: Shape
+    package let name: String
+    package let shape: Shape
     /// How to interpret the value, for example as a time or as named flags.
-    public let meaning: Meaning
+    package let meaning: Meaning
     /// One line that describes the value, including its unit.
-    public let note: String
+    package let note: String
     package var form = FieldForm.plain
     /// In a growing struct, the version that has added the field.
     package var since: Int16 = 1
@@ -66,7 +66,7 @@ public struct FieldDeclaration: Hashable, Sendable {
 }
 
 /// Lists all fields that can occur in a message, as if all conditions were met. Lists of groups appear with one group.
-public struct Recorder: FieldVisitor {
+package struct Recorder: FieldVisitor {
     private typealias MakeShape = ([FieldDeclaration]) -> FieldDeclaration.Shape
 
     /// The fields recorded so far in the innermost open condition or group.
@@ -76,7 +76,7 @@ public struct Recorder: FieldVisitor {
 
     private init() {}
 
-    public static func fields<Group: FieldGroup>(of group: Group.Type, in layout: Group.Layout) -> [FieldDeclaration] {
+    package static func fields<Group: FieldGroup>(of group: Group.Type, in layout: Group.Layout) -> [FieldDeclaration] {
         var recorder = Recorder()
         var value = Group()
         // A recorder reads no bytes, so visiting cannot fail.
@@ -101,52 +101,52 @@ public struct Recorder: FieldVisitor {
         fields = level.before + [field]
     }
 
-    public mutating func integer(_ field: FieldLabel, _ value: inout Int32) { add(field, .integer) }
+    package mutating func integer(_ field: FieldLabel, _ value: inout Int32) { add(field, .integer) }
 
-    public mutating func text(_ field: FieldLabel, _ value: inout Text) { add(field, .text) }
+    package mutating func text(_ field: FieldLabel, _ value: inout Text) { add(field, .text) }
 
-    public mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) {
+    package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) {
         add(field, .fixedText(size: size))
     }
 
-    public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) { add(field, .value64) }
+    package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) { add(field, .value64) }
 
-    public mutating func value32(_ field: FieldLabel, _ value: inout Int32) { add(field, .value32) }
+    package mutating func value32(_ field: FieldLabel, _ value: inout Int32) { add(field, .value32) }
 
-    public mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) {
+    package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) {
         add(field, .count(limit: limit))
     }
 
-    public mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) { add(field, .integers) }
+    package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) { add(field, .integers) }
 
-    public mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) { add(field, .texts) }
+    package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) { add(field, .texts) }
 
-    public mutating func records<Group: FieldGroup>(
+    package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) {
         add(field, .records(counted: count != nil, Recorder.fields(of: Group.self, in: layout)))
     }
 
-    public mutating func rest(_ field: FieldLabel, _ value: inout Text) { add(field, .rest) }
+    package mutating func rest(_ field: FieldLabel, _ value: inout Text) { add(field, .rest) }
 
-    public mutating func begin(_ condition: FieldCondition, on field: StaticString, value: Int32) -> Bool {
+    package mutating func begin(_ condition: FieldCondition, on field: StaticString, value: Int32) -> Bool {
         open(field) { .condition(condition, $0) }
         return true
     }
 
-    public mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
+    package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         open(field) { .textCondition(condition, $0) }
         return true
     }
 
-    public mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
+    package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {
         open("") { .remainder($0) }
         return true
     }
 
-    public mutating func endCondition() { close() }
+    package mutating func endCondition() { close() }
 
-    public mutating func beginGroup(_ name: StaticString) { open(name) { .group($0) } }
+    package mutating func beginGroup(_ name: StaticString) { open(name) { .group($0) } }
 
-    public mutating func endGroup() { close() }
+    package mutating func endGroup() { close() }
 }

@@ -11,7 +11,7 @@ extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
 }
 
 extension Decoder {
-    public mutating func sized<Group: FieldGroup>(
+    package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
         let end = try beginSized(layout.framing)
@@ -35,7 +35,7 @@ extension Decoder {
 }
 
 extension Encoder {
-    public mutating func sized<Group: FieldGroup>(
+    package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
         let start = writer.offset

@@ -2,27 +2,27 @@
 ///
 /// OpenSIPS 4.0 closes connections on which packets arrive too fast. Bulk senders therefore leave at most 200 packets
 /// unconfirmed (TR-9, TR-10 in Spec/framing.md). A PONG confirms all packets that were sent before its PING.
-public struct PacingWindow: Hashable, Sendable {
+package struct PacingWindow: Hashable, Sendable {
     /// The maximum number of unconfirmed packets, at least 1.
-    public let limit: Int
+    package let limit: Int
     /// The highest number of a packet that was sent.
-    public private(set) var admitted: UInt64 = 0
+    package private(set) var admitted: UInt64 = 0
     /// The number of the last confirmed packet.
-    public private(set) var confirmed: UInt64 = 0
+    package private(set) var confirmed: UInt64 = 0
     private var askedAt: UInt64 = 0
 
-    public init(limit: Int) {
+    package init(limit: Int) {
         self.limit = Swift.max(1, limit)
     }
 
-    public var unconfirmed: Int { Int(admitted - confirmed) }
+    package var unconfirmed: Int { Int(admitted - confirmed) }
 
     /// Whether another packet may be sent.
-    public var isOpen: Bool { unconfirmed < limit }
+    package var isOpen: Bool { unconfirmed < limit }
 
     /// Call this with the number of each packet to send, even if the window is closed.
     /// - Returns: whether to ask the peer for a confirmation now, because the window is half full or full.
-    public mutating func admit(_ number: UInt64) -> Bool {
+    package mutating func admit(_ number: UInt64) -> Bool {
         guard noteSent(number) else { return false }
         noteAsked()
         return true
@@ -41,7 +41,7 @@ public struct PacingWindow: Hashable, Sendable {
     package mutating func noteAsked() { askedAt = admitted }
 
     /// Confirms all packets up to `number`. Repeated and too high numbers are harmless.
-    public mutating func confirm(through number: UInt64) {
+    package mutating func confirm(through number: UInt64) {
         confirmed = Swift.max(confirmed, Swift.min(number, admitted))
     }
 }

@@ -1,4 +1,3 @@
-import BINWire
 import NIOCore
 
 /// The state machine of a ``TCPClient``: its queue, its waiting callers, and what its connection has written.

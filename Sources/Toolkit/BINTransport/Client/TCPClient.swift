@@ -55,9 +55,9 @@ public final class TCPClient: Service {
         public var limits: TransportLimits
         public var logger = Logger(label: "bin.tcp.client")
         /// The clock for the waits between attempts to connect.
-        public var clock: any Clock<Duration> = ContinuousClock()
+        package var clock: any Clock<Duration> = ContinuousClock()
         /// The random source for the waits between attempts to connect.
-        public var random: any RandomNumberGenerator & Sendable = SystemRandomNumberGenerator()
+        package var random: any RandomNumberGenerator & Sendable = SystemRandomNumberGenerator()
         #if TLS
             /// The certificates for `bins:`.
             public var tls: TLSOptions?
@@ -161,7 +161,7 @@ public final class TCPClient: Service {
     public var queued: (packets: Int, bytes: Int) { outbox.read { ($0.queue.packets, $0.queue.bytes) } }
 
     /// Every packet up to this number was accepted by the operating system or reported as lost.
-    public var writtenThrough: UInt64 { outbox.read { $0.queue.writtenThrough } }
+    package var writtenThrough: UInt64 { outbox.read { $0.queue.writtenThrough } }
 
     /// Connects, sends and receives until the task is cancelled. A graceful shutdown first sends the queue, and waits
     /// until the peer's host has it, or until the peer has acknowledged it. See ``Configuration/drainTimeout``.

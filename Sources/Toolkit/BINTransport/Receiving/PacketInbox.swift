@@ -46,13 +46,13 @@ public final class PacketInbox: AsyncSequence, Sendable {
     }
 
     /// The memory of unread batches, in bytes.
-    public var unreadBytes: Int { state.withLock { $0.unreadBytes } }
+    package var unreadBytes: Int { state.withLock { $0.unreadBytes } }
 
     /// The number of unread packets whose senders will not repeat them.
     var unacknowledgedPackets: Int { state.withLock { $0.batches.unacknowledgedPackets } }
 
     /// Ends the sequence after the queued batches. Transports do this only for inboxes that they created.
-    public func finish() {
+    package func finish() {
         wakeConsumers()
         let (waiters, resumed) = state.withLock { state in
             state.finished = true

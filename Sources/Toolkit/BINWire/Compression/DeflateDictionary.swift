@@ -10,9 +10,9 @@ public struct DeflateDictionary: Hashable, Sendable {
     public let bytes: [UInt8]
 
     /// The maximum size of a dictionary in bytes. Deflate cannot refer to bytes further back.
-    public static let maximumSize = 32_768
+    package static let maximumSize = 32_768
 
-    /// Returns nil if `bytes` is empty, longer than ``maximumSize``, or has the reserved Adler-32 0.
+    /// Returns nil if `bytes` is empty, longer than `maximumSize`, or has the reserved Adler-32 0.
     public init?(_ bytes: [UInt8]) {
         guard !bytes.isEmpty, bytes.count <= DeflateDictionary.maximumSize else { return nil }
         self.init(known: bytes)

@@ -1,13 +1,13 @@
 /// A compressor for raw deflate. Reuse it: creating one costs six times as much as compressing a packet of 300 bytes.
-@safe public struct Deflater: ~Copyable {
+@safe package struct Deflater: ~Copyable {
     /// The maximum size of a compressed result in bytes.
-    public let capacity: Int
+    package let capacity: Int
     private var stream: ZlibStream
     private let output: UnsafeMutableRawBufferPointer
     private var count = 0
 
     /// Creates a deflater for results of at most `capacity` bytes. `level` is 1 (fast) to 9 (small).
-    public init(level: Int = 6, capacity: Int = Framing.maximumLength) {
+    package init(level: Int = 6, capacity: Int = Framing.maximumLength) {
         self.capacity = Swift.max(capacity, 1)
         self.stream = ZlibStream(level: level)
         // The buffer has one extra byte, because deflate reports the end of its data only if space is left.
@@ -19,7 +19,7 @@
     }
 
     /// The result of the last ``deflate(_:dictionary:limit:)``; empty if it did not fit.
-    public var bytes: RawSpan {
+    package var bytes: RawSpan {
         @_lifetime(borrow self)
         borrowing get {
             let span = unsafe RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: output[..<count]))
@@ -29,7 +29,7 @@
 
     /// Compresses `input` (at most 4 GiB) into ``bytes``. To decompress it, the receiver needs the same `dictionary`.
     /// - Returns: whether the result fits into `limit` bytes and into ``capacity``.
-    public mutating func deflate(_ input: RawSpan, dictionary: DeflateDictionary? = nil, limit: Int = .max) -> Bool {
+    package mutating func deflate(_ input: RawSpan, dictionary: DeflateDictionary? = nil, limit: Int = .max) -> Bool {
         let room = Swift.min(Swift.max(limit, 0), capacity)
         let target = unsafe UnsafeMutableRawBufferPointer(rebasing: output[...room])
         let known = dictionary?.bytes ?? []

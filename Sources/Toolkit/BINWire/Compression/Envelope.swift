@@ -2,13 +2,13 @@
 public enum Envelope {
     /// The capability that nodes announce if they accept envelopes.
     public static let capability = "ext-deflate"
-    public static let type: Int32 = 1
+    package static let type: Int32 = 1
     public static let version: Int16 = 1
     /// The maximum number of packets in one envelope.
-    public static let maximumPackets = 65_535
+    package static let maximumPackets = 65_535
 
     /// The size of an envelope without its payload, in bytes: header 27, fields 16, trailer 12.
-    public static let overhead = 55
+    package static let overhead = 55
 
     static let capabilityBytes = Array(capability.utf8)
 

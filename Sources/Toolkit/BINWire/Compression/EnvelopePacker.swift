@@ -60,8 +60,8 @@ public struct EnvelopePacker: ~Copyable, Sendable {
     /// The offset in ``batch`` at which each waiting packet ends.
     private var ends: [Int] = []
 
-    public var pendingBytes: Int { batch.count }
-    public var pendingPackets: Int { ends.count }
+    package var pendingBytes: Int { batch.count }
+    package var pendingPackets: Int { ends.count }
 
     /// Creates a packer for one peer. Clamps values of `policy` that are out of range.
     public init(routing: Routing, policy: Policy = Policy()) {

@@ -14,13 +14,13 @@ public struct InflationLimits: Hashable, Sendable {
 }
 
 /// A decompressor for raw deflate data of a known size. Allocates memory only if that size is within ``limits``.
-@safe public struct Inflater: ~Copyable {
-    public let limits: InflationLimits
+@safe package struct Inflater: ~Copyable {
+    package let limits: InflationLimits
     private var stream = ZlibStream(level: nil)
     private var output: UnsafeMutableRawBufferPointer
     private var count = 0
 
-    public init(limits: InflationLimits = InflationLimits()) {
+    package init(limits: InflationLimits = InflationLimits()) {
         self.limits = limits
         unsafe self.output = .allocate(byteCount: 4096, alignment: 16)
     }
@@ -29,7 +29,7 @@ public struct InflationLimits: Hashable, Sendable {
         unsafe output.deallocate()
     }
 
-    public var bytes: RawSpan {
+    package var bytes: RawSpan {
         @_lifetime(borrow self)
         borrowing get {
             let span = unsafe RawSpan(_unsafeBytes: UnsafeRawBufferPointer(rebasing: output[..<count]))
@@ -39,7 +39,7 @@ public struct InflationLimits: Hashable, Sendable {
 
     /// Decompresses `payload` (at most 4 GiB) into ``bytes``. The result must have exactly `size` bytes. Errors report
     /// `offset`, the offset of `payload` in its packet.
-    public mutating func inflate(
+    package mutating func inflate(
         _ payload: RawSpan, exactly size: Int, dictionary: DeflateDictionary? = nil, offset: Int = 0
     ) throws(WireError) {
         count = 0

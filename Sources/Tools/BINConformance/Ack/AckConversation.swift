@@ -1,4 +1,3 @@
-import BINMessages
 import BINWire
 
 /// One connection on which the runner plays the sender of an acknowledged stream (Spec/extensions/ack.md).

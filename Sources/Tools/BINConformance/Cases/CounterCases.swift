@@ -210,7 +210,7 @@ private struct PipeMessages {
         var message = PipeCounters()
         var texts = TextArena()
         message.pipes = records.map { record in
-            var pipe = Pipe()
+            var pipe = PipeEntry()
             pipe.name = texts.add(record.name)
             (pipe.flags, pipe.algorithm) = (record.flags, record.algorithm)
             (pipe.limit, pipe.counter) = (record.limit, record.counter)

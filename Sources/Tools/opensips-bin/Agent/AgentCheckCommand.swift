@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINWire
-import ManagementProtocol
 
 struct AgentCheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -3,7 +3,6 @@ import BINAgent
 import BINFormats
 import BINProvisioning
 import BINServices
-import BINWeb
 import BINWire
 
 struct AgentCommand: AsyncParsableCommand {

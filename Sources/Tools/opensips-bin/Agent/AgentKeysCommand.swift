@@ -4,7 +4,6 @@ import BINAgent
 import BINFormats
 import BINGossip
 import BINProvisioning
-import BINWire
 import FoundationEssentials
 import LibC
 import ManagementProtocol

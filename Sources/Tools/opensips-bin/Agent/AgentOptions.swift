@@ -1,13 +1,10 @@
 import ArgumentParser
 import BINAgent
 import BINCluster
-import BINFormats
-import BINGossip
 import BINHealing
 import BINManagement
 import BINNode
 import BINProvisioning
-import BINServices
 import BINSources
 import BINStore
 import BINWeb

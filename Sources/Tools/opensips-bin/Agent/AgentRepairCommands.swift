@@ -2,9 +2,6 @@ import ArgumentParser
 import BINAgent
 import BINCapture
 import BINFormats
-import BINWeb
-import BINWire
-import ManagementProtocol
 import NIOHTTP1
 import Phrases
 

@@ -2,7 +2,6 @@ import ArgumentParser
 import BINAgent
 import BINFormats
 import BINProvisioning
-import BINServices
 import BINWire
 import LibC
 import NIOHTTP1

@@ -2,8 +2,6 @@ import BINAnalysis
 import BINFormats
 import BINServices
 import BINWeb
-import BINWire
-import ManagementProtocol
 import Phrases
 
 /// No agent runs at an address. Commands with another source then fall back to it silently.

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINWeb
-import BINWire
 
 struct AgentUnlinkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,3 @@
-import BINManagement
 import BINTransport
 import CMalloc
 import Scheduling

@@ -5,7 +5,6 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINServices
-import BINWire
 import NIOHTTP1
 
 struct HistoryCommand: AsyncParsableCommand {

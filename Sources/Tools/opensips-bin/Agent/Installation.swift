@@ -1,6 +1,5 @@
 import BINFormats
 import BINProvisioning
-import BINWire
 import LibC
 
 /// The places that the package and its systemd units give to the services.

@@ -5,8 +5,6 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINServices
-import BINWire
-import ManagementProtocol
 import Phrases
 
 /// A duration such as `90`, `30m` or `1h30m`.

@@ -1,9 +1,6 @@
-import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINWeb
-import BINWire
 import NIOHTTP1
 
 struct SilenceCommand: AsyncParsableCommand {

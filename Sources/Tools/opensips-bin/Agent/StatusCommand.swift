@@ -4,7 +4,6 @@ import BINAgent
 import BINAnalysis
 import BINFormats
 import BINServices
-import BINWeb
 import BINWire
 import ManagementProtocol
 import NIOHTTP1

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINAgent
 import BINCluster
-import BINFormats
 import BINManagement
 import BINProvisioning
 import BINSources

@@ -7,7 +7,6 @@ import BINReplica
 import BINServices
 import BINSources
 import BINTransport
-import BINWeb
 
 struct JoinCommand: Joining {
     static let configuration = CommandConfiguration(

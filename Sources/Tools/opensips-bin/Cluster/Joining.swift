@@ -1,7 +1,5 @@
 import ArgumentParser
-import BINFormats
 import BINManagement
-import BINMessages
 import BINProvisioning
 import BINWire
 import ManagementProtocol

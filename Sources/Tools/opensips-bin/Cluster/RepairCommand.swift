@@ -4,11 +4,7 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINHealing
-import BINManagement
 import BINProvisioning
-import BINServices
-import BINSources
-import BINWire
 import Phrases
 
 struct RepairCommand: Joining {

@@ -2,9 +2,7 @@ import ArgumentParser
 import BINAgent
 import BINFormats
 import BINHealing
-import BINWeb
 import BINWire
-import ManagementProtocol
 import NIOHTTP1
 import Phrases
 

@@ -1,4 +1,3 @@
-import BINWire
 import FoundationEssentials
 import LibC
 

@@ -6,9 +6,7 @@ import BINProvisioning
 import BINQuestions
 import BINServices
 import BINSources
-import BINWeb
 import BINWire
-import ManagementProtocol
 import NIOPosix
 
 struct DoctorCommand: Joining {

@@ -2,7 +2,6 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINServices
-import BINWeb
 import BINWire
 
 extension Finding {

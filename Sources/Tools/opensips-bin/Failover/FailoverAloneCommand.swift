@@ -1,8 +1,6 @@
-import AgentProtocol
 import ArgumentParser
 import BINAgent
 import BINFormats
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 

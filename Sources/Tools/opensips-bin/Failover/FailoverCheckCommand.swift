@@ -1,6 +1,5 @@
 import ArgumentParser
 import BINFormats
-import BINNode
 import BINProvisioning
 import BINServices
 import BINWire

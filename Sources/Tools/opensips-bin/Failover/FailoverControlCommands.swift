@@ -3,7 +3,6 @@ import BINAgent
 import BINCapture
 import BINFormats
 import BINWeb
-import BINWire
 
 struct FailoverStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

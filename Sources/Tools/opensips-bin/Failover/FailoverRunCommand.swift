@@ -1,9 +1,6 @@
 import ArgumentParser
-import BINFormats
 import BINProvisioning
 import BINServices
-import BINWeb
-import BINWire
 
 struct FailoverRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

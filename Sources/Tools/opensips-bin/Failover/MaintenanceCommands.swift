@@ -3,7 +3,6 @@ import ArgumentParser
 import BINAgent
 import BINFormats
 import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 import Phrases

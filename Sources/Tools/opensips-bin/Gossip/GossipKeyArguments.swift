@@ -1,9 +1,7 @@
 import ArgumentParser
-import BINFormats
 import BINGossip
 import BINNode
 import BINServices
-import BINWire
 import LibC
 
 struct GossipKeyArguments: ParsableArguments {

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINWeb
-import BINWire
 
 struct MembersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

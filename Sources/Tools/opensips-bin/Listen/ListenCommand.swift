@@ -1,5 +1,4 @@
 import ArgumentParser
-import BINCapture
 import BINFormats
 import BINMessages
 import BINTransport

@@ -1,7 +1,6 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINManagement
 import BINMessages
 import BINTransport
 import BINWire

@@ -2,7 +2,6 @@ import ArgumentParser
 import BINFormats
 import BINMessages
 import BINProvisioning
-import BINQuestions
 import BINServices
 import BINSources
 import BINStore

@@ -6,7 +6,6 @@ import BINMessages
 import BINNode
 import BINServices
 import BINTransport
-import BINWeb
 import BINWire
 import Synchronization
 

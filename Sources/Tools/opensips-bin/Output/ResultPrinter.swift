@@ -1,5 +1,4 @@
 import BINFormats
-import BINWire
 import Phrases
 
 struct ResultPrinter {

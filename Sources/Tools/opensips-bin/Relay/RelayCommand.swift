@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINCluster
 import BINMessages
-import BINNode
 import BINProvisioning
 import BINServices
 import BINWire

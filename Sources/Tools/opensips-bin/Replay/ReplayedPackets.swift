@@ -2,7 +2,6 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINMessages
-import BINNode
 import BINServices
 import BINWire
 

@@ -5,7 +5,6 @@ import BINQuestions
 import BINReplica
 import BINServices
 import BINStore
-import BINWeb
 import ServerFacts
 
 struct ProfilesCommand: JoiningForRecords {

@@ -5,7 +5,6 @@ import BINFormats
 import BINMessages
 import BINReplica
 import BINServices
-import BINStore
 import BINWire
 
 struct TimelineCommand: ParsableCommand {

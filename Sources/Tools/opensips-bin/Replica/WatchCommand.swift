@@ -1,10 +1,8 @@
 import ArgumentParser
 import BINCapture
 import BINFormats
-import BINManagement
 import BINQuestions
 import BINReplica
-import BINStore
 import OpenSIPSBIN
 import Scheduling
 

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINMessages
-import BINNode
 import BINServices
 import BINWire
 

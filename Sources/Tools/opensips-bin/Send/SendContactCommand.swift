@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINCapture
 package import BINMessages
-import BINNode
 import BINServices
 import BINWire
 

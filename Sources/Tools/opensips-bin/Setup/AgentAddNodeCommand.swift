@@ -1,9 +1,7 @@
 import ArgumentParser
 import BINAgent
-import BINFormats
 import BINManagement
 import BINProvisioning
-import BINWire
 import ManagementProtocol
 
 struct AgentAddNodeCommand: AsyncParsableCommand {

@@ -1,10 +1,7 @@
 import ArgumentParser
 import BINFormats
-import BINManagement
-import BINProvisioning
 import BINWire
 import LibC
-import ManagementProtocol
 
 struct AgentSetupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -3,8 +3,6 @@ import BINCapture
 import BINCluster
 import BINFormats
 import BINSources
-import BINWeb
-import BINWire
 import ManagementProtocol
 import NIOHTTP1
 import Phrases

@@ -3,7 +3,6 @@ import BINGossip
 import BINManagement
 import BINProvisioning
 import BINServices
-import BINWire
 import LibC
 import NIOCore
 import NIOPosix

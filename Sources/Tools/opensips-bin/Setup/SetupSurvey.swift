@@ -1,8 +1,6 @@
 import ArgumentParser
 import BINCluster
-import BINFormats
 import BINManagement
-import BINMessages
 import BINProvisioning
 import BINSources
 import BINTransport

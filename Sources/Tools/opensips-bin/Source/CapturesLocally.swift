@@ -1,6 +1,5 @@
 import ArgumentParser
 import BINFormats
-import BINWire
 import Phrases
 
 /// A command that captures on this machine. It blocks the main thread, so it learns its ports before it runs.

@@ -1,5 +1,4 @@
 import ArgumentParser
-import BINCluster
 import BINManagement
 import BINProvisioning
 import BINReplica

@@ -1,8 +1,8 @@
-public import BINWire
+package import BINWire
 import TestSupport
 
 /// Generates and mutates the inputs of a property.
-public protocol FuzzInputs: Sendable {
+package protocol FuzzInputs: Sendable {
     /// The name under which several properties share their inputs; nil if the inputs are not shared.
     var kind: String? { get }
 
@@ -22,13 +22,7 @@ public protocol FuzzInputs: Sendable {
 }
 
 extension FuzzInputs {
-    public var kind: String? { nil }
-
-    /// Returns a mutated input. `seed` selects the change.
-    public func mutate(_ input: [UInt8], seed: UInt64, plain: ([UInt8]) -> [UInt8]) -> [UInt8] {
-        var random = SeededRandom(seed: seed)
-        return mutate(input, &random, plain: plain)
-    }
+    package var kind: String? { nil }
 }
 
 /// Bytes without a known structure, with some examples.

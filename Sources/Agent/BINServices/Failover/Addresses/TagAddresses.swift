@@ -1,10 +1,5 @@
-import BINFailover
-import BINManagement
-import BINMember
 import BINMessages
-import BINNode
 import BINProvisioning
-import BINWire
 import LibC
 import Scheduling
 

@@ -1,8 +1,8 @@
-public import BINFailover
-public import BINMessages
+package import BINFailover
+package import BINMessages
 
 /// A change of the server of a ``FailoverNode``.
-public enum FailoverEvent: Hashable, Sendable {
+package enum FailoverEvent: Hashable, Sendable {
     /// The tag is active on the server. The fencing number identifies this ownership.
     case started(WireName, fence: UInt64)
     /// The server must no longer do the work of the tag.

@@ -1,5 +1,4 @@
 package import BINFailover
-import BINGossip
 package import BINMessages
 import BINNode
 import BINWire

@@ -3,7 +3,6 @@ import BINGossip
 import BINMember
 import BINMessages
 import BINNode
-import BINWire
 import Logging
 
 /// The reasons that a node has given in its log, and to the other nodes.

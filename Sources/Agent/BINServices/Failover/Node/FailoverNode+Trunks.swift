@@ -2,7 +2,6 @@ import BINFailover
 import BINManagement
 import BINMember
 import BINMessages
-import BINWire
 import Logging
 import ManagementProtocol
 import Scheduling

@@ -1,37 +1,36 @@
-import BINCluster
-public import BINFailover
+package import BINFailover
 import BINGossip
-public import BINManagement
-public import BINMember
-public import BINMessages
-public import BINNode
+package import BINManagement
+package import BINMember
+package import BINMessages
+package import BINNode
 package import BINWire
-public import Logging
+package import Logging
 import Scheduling
-public import ServiceLifecycle
+import ServiceLifecycle
 
 /// Moves the sharing tags of one OpenSIPS server: makes a tag active on the server while this node owns the flag of the
 /// same name in the gossip, and only then.
 ///
 /// ``BINFailover/TagKeeper`` has the rules. This type looks at the server, and carries out the actions. Run the node, its
 /// ``gossip`` and its ``cluster`` member at the same time. Stop this node first, because it hands its tags over.
-public actor FailoverNode: Service {
-    public struct Configuration: Sendable {
-        public var cluster: Int32
+package actor FailoverNode: Service {
+    package struct Configuration: Sendable {
+        package var cluster: Int32
         /// The ID of the OpenSIPS server in its cluster.
-        public var server: Int32
-        public var tags: [WireName]
+        package var server: Int32
+        package var tags: [WireName]
         /// The duration of a lease. It must be that of ``gossip``.
-        public var lease: Duration
+        package var lease: Duration
         /// The IDs of the other servers that can have the tags.
-        public var otherServers: [Int32] = []
+        package var otherServers: [Int32] = []
         /// How long a more preferred server must be able to have a tag before it gets the tag back. Other tags stay where
         /// they are.
-        public var handBack: [WireName: Duration] = [:]
+        package var handBack: [WireName: Duration] = [:]
         /// How long the next server waits until the caller has ended the work that depends on a tag
         /// (``FailoverNode/workEnded(_:)``). A server that fails cannot keep the next one waiting.
-        public var workLimit = Duration.zero
-        public var logger = Logger(label: "bin.failover")
+        package var workLimit = Duration.zero
+        package var logger = Logger(label: "bin.failover")
         /// The address at which the server takes SIP over UDP, and whether it is more than a guess.
         package var sip: (address: HostAndPort, isCertain: Bool)?
         /// Returns whether the server works, within the duration of a lease.
@@ -53,7 +52,7 @@ public actor FailoverNode: Service {
         /// The file that lists trunks while they are switched off and on.
         package var trunkFile: String?
 
-        public init(cluster: Int32, server: Int32, tags: [WireName], lease: Duration) {
+        package init(cluster: Int32, server: Int32, tags: [WireName], lease: Duration) {
             self.cluster = cluster
             self.server = server
             self.tags = tags
@@ -62,9 +61,9 @@ public actor FailoverNode: Service {
     }
 
     /// The member of the gossip that votes on the tags.
-    public nonisolated let gossip: GossipNode
+    package nonisolated let gossip: GossipNode
     /// The member of the OpenSIPS cluster that makes the server give up a tag. Servers obey only other members.
-    public nonisolated let cluster: ClusterNode
+    package nonisolated let cluster: ClusterNode
 
     nonisolated let configuration: Configuration
     nonisolated let server: any ServerManagement
@@ -107,7 +106,7 @@ public actor FailoverNode: Service {
     private var lookInterval: Duration { configuration.lease / 8 }
     private static let shortestLook = Duration.milliseconds(20)
 
-    public init(
+    package init(
         _ configuration: Configuration, gossip: GossipNode, cluster: ClusterNode, server: any ServerManagement
     ) {
         self.configuration = configuration
@@ -126,15 +125,14 @@ public actor FailoverNode: Service {
     }
 
     /// Returns a new stream of the events that happen after this call.
-    public nonisolated func events() -> AsyncStream<FailoverEvent> { hub.stream() }
+    package nonisolated func events() -> AsyncStream<FailoverEvent> { hub.stream() }
 
     /// Whether the server can have tags now, and the reason if it cannot.
-    public var readiness: TagKeeper.Readiness { keeper.readiness }
-    public var tags: [TagKeeper.Tag] { keeper.tags }
+    package var readiness: TagKeeper.Readiness { keeper.readiness }
     package var isPaused: Bool { keeper.isPaused }
 
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
-    public func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
+    package func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
 
     /// Call this when some work of a tag has failed repeatedly, and with nil when it succeeds.
     package func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) {
@@ -160,7 +158,7 @@ public actor FailoverNode: Service {
     package static let serverKey = Array("failover/server".utf8)
 
     /// Runs until the task is cancelled or a graceful shutdown begins. A graceful shutdown hands the tags over first.
-    public func run() async {
+    package func run() async {
         await restoreOrders()
         for tag in configuration.tags where configuration.adopts {
             if await !gossip.wasRequested(tag) { keeper.adopt(tag) }

@@ -1,10 +1,10 @@
-public import BINFailover
-public import BINGossip
-public import BINNode
+package import BINFailover
+package import BINGossip
+package import BINNode
 
 extension GossipNode {
     /// Passes on an order of an operator. All nodes receive it, and those that it concerns carry it out.
-    public func give(_ order: Order.Content) throws(GossipStateError) {
+    package func give(_ order: Order.Content) throws(GossipStateError) {
         var order = Order(order, at: NodeClock.unixMilliseconds)
         // The clock of a node that gave an earlier order may be ahead.
         for member in members {
@@ -17,7 +17,7 @@ extension GossipNode {
     }
 
     /// The latest order about the withdrawal of each server.
-    public var drains: [Int32: Order] {
+    package var drains: [Int32: Order] {
         var latest: [Int32: Order] = [:]
         for member in members {
             for (key, value) in member.state {

@@ -1,13 +1,13 @@
-public import BINManagement
-public import BINMember
-public import BINMessages
+package import BINManagement
+package import BINMember
+package import BINMessages
 import Scheduling
 
 extension FailoverNode {
     /// Makes a server give up tags, without any lease. Use this after the process that kept the tags has died.
     /// - Parameter cluster: a running member of the server's cluster.
     /// - Returns: whether the server confirmed that no tag is active, or is not running.
-    public static func fence(
+    package static func fence(
         _ tags: [WireName], on server: Int32, of cluster: Int32, through node: ClusterNode,
         _ management: some ServerManagement, within timeout: Duration
     ) async throws(NodeError) -> Bool {

@@ -1,7 +1,7 @@
-public import BINAnalysis
+package import BINAnalysis
 package import BINCapture
 import BINFormats
-public import BINWeb
+package import BINWeb
 import Metrics
 import NIOHTTP1
 import Synchronization
@@ -13,7 +13,7 @@ import Synchronization
 /// | `GET /findings` | an object with the time of the latest look, the number of nodes, the findings, and the ledger |
 /// | `GET /metrics` | `bin_doctor_findings`: the number of findings by rule and severity, `bin_doctor_checks` and `bin_doctor_nodes` |
 /// | `GET /healthz` | status 200 if the diagnosis sees a node, otherwise 503 |
-public final class DoctorSite: Sendable {
+package final class DoctorSite: Sendable {
     private struct State {
         var findings: [Finding] = []
         var verdict = Verdict()
@@ -25,10 +25,10 @@ public final class DoctorSite: Sendable {
     private let state = Mutex(State())
 
     /// - Parameter metrics: the registry that collects the metrics of the program.
-    public init(metrics: PrometheusRegistry) { self.metrics = metrics }
+    package init(metrics: PrometheusRegistry) { self.metrics = metrics }
 
     /// Publishes the findings of the latest look at a cluster.
-    public func update(_ findings: [Finding], of cluster: ObservedCluster) {
+    package func update(_ findings: [Finding], of cluster: ObservedCluster) {
         update(findings, cluster.verdict(beside: findings), runningNodes: cluster.runningNodes, at: cluster.end)
     }
 
@@ -54,7 +54,7 @@ public final class DoctorSite: Sendable {
     package static let routes = [HTTPRoute(.GET, "/findings", needs: .status), .metrics, .health]
 
     /// Answers a request. Unknown paths get status 404.
-    @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+    @Sendable package func respond(_ request: HTTPRequest) async -> HTTPResponse {
         if let refusal = await Self.routes.refusal(of: request) { return refusal }
         let (findings, verdict, time, nodes) = state.withLock { ($0.findings, $0.verdict, $0.time, $0.nodes) }
         switch request.path {

@@ -1,7 +1,5 @@
 package import BINAnalysis
 package import BINFormats
-import BINWeb
-import ManagementProtocol
 
 extension Finding {
     /// The text in the place of one that can name phones, calls or customers.

@@ -2,9 +2,8 @@ import BINFailover
 package import BINFormats
 import BINGossip
 import BINMessages
-public import BINNode
-public import BINWeb
-import BINWire
+package import BINNode
+package import BINWeb
 import NIOHTTP1
 import Phrases
 
@@ -20,15 +19,15 @@ import Phrases
 /// | `GET /healthz` | status 200 if this node votes, its server can have tags, and there are no problems; otherwise 503 |
 ///
 /// A witness can vote for several clusters. Then `TAG/CLUSTER` and `NODE/CLUSTER` say which one is meant.
-public struct FailoverSite: Sendable {
+package struct FailoverSite: Sendable {
     /// The part of this process that serves one cluster.
-    public struct Cluster: Sendable {
+    package struct Cluster: Sendable {
         let id: Int32
         let gossip: GossipNode
         let node: FailoverNode?
 
         /// - Parameter node: the failover node; nil for a witness.
-        public init(_ id: Int32, _ gossip: GossipNode, _ node: FailoverNode? = nil) {
+        package init(_ id: Int32, _ gossip: GossipNode, _ node: FailoverNode? = nil) {
             self.id = id
             self.gossip = gossip
             self.node = node
@@ -40,7 +39,7 @@ public struct FailoverSite: Sendable {
     /// Returns the reasons and ends of drains and of a pause, as sentences. Only agents know them.
     package var plannedWork: @Sendable () -> [String] = { [] }
 
-    public init(_ clusters: [Cluster], metrics: PrometheusRegistry) {
+    package init(_ clusters: [Cluster], metrics: PrometheusRegistry) {
         self.clusters = clusters
         self.metrics = metrics
     }
@@ -54,7 +53,7 @@ public struct FailoverSite: Sendable {
         ] + GossipSite.memberRoutes + [.metrics, .health]
 
     /// Answers a request. Unknown paths get status 404.
-    @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+    @Sendable package func respond(_ request: HTTPRequest) async -> HTTPResponse {
         if let refusal = await Self.routes.refusal(of: request) { return refusal }
         switch (request.method, request.path) {
         case (.GET, FailoverRoute.status): return .json(await review().summary.text)

@@ -1,7 +1,5 @@
 package import BINCluster
 package import BINFormats
-import BINMessages
-import BINWire
 
 /// An event as the commands print it: as a sentence for people, or as a JSON object for programs.
 package struct EventReport: Sendable {

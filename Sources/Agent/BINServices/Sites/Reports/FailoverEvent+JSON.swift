@@ -1,7 +1,5 @@
 package import BINFailover
 import BINFormats
-import BINMessages
-package import BINNode
 
 extension TagKeeper.Readiness {
     package var sentence: String {

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 /// A bug of OpenSIPS that harms a cluster. The file `known-bugs.txt` lists them.
 struct KnownBug: Hashable, Sendable {

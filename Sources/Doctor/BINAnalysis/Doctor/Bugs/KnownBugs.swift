@@ -1,6 +1,5 @@
 import BINMessages
 import BINWire
-import ManagementProtocol
 import Phrases
 import ServerFacts
 

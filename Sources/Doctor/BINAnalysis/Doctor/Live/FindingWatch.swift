@@ -1,8 +1,8 @@
-public import BINCapture
+package import BINCapture
 
 /// Compares the findings of a cluster that is observed again and again.
-public struct FindingWatch: Sendable {
-    public enum Event: Sendable {
+package struct FindingWatch: Sendable {
+    package enum Event: Sendable {
         case found(Finding)
         /// The trouble has ended. Contains the last finding about it.
         case over(Finding)
@@ -25,10 +25,10 @@ public struct FindingWatch: Sendable {
     /// The time for which a finding must be absent before it is over, in seconds. So it does not come and go.
     static let patience = 5.0
 
-    public init() {}
+    package init() {}
 
     /// The current findings, in the order in which they appeared.
-    public var findings: [Finding] { order.compactMap { known[$0]?.finding } }
+    package var findings: [Finding] { order.compactMap { known[$0]?.finding } }
 
     /// Lets a symptom of a failed link take the place of earlier ones, which changes as connections time out.
     private mutating func succeed(by subject: Subject, of severity: Finding.Severity, besides present: Set<Subject>) {
@@ -47,7 +47,7 @@ public struct FindingWatch: Sendable {
     }
 
     /// Returns the findings that appeared and those that ended since the last call.
-    public mutating func update(_ findings: [Finding], at time: CaptureTime) -> [Event] {
+    package mutating func update(_ findings: [Finding], at time: CaptureTime) -> [Event] {
         var events: [Event] = []
         let present = Set(findings.map { Subject(rule: $0.rule, place: $0.place) })
         for finding in findings {

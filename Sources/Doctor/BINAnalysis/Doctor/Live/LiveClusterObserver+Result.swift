@@ -1,4 +1,3 @@
-import BINCapture
 import BINMessages
 import BINReplica
 import BINWire
@@ -7,7 +6,7 @@ import ServerFacts
 
 extension LiveClusterObserver {
     /// Returns the cluster as observed so far.
-    public func cluster() -> ObservedCluster {
+    package func cluster() -> ObservedCluster {
         var cluster = ObservedCluster(period: start...max(start, now))
         let traffic = local == nil ? nil : packets.observations(knowing: addresses, around: local?.node)
         if let traffic { add(traffic, to: &cluster) }

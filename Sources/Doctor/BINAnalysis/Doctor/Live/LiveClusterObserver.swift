@@ -1,15 +1,15 @@
-public import BINCapture
-public import BINCluster
-public import BINMessages
+package import BINCapture
+package import BINCluster
+package import BINMessages
 package import BINReplica
-public import BINWire
+package import BINWire
 package import ManagementProtocol
 
 /// Fills an ``ObservedCluster`` with the observations of a member, or with the reports of servers and the traffic of one.
 ///
 /// A member sees the packets that it receives, and the links that every node reports. It does not see packets between
 /// two other nodes, so its cluster has no ``ObservedCluster/links``. The traffic of a server is read as a capture is.
-public struct LiveClusterObserver: Sendable {
+package struct LiveClusterObserver: Sendable {
     let clusterID: Int32
     let node: Int32
     private let address: IPEndpoint
@@ -54,7 +54,7 @@ public struct LiveClusterObserver: Sendable {
     ///   - address: the endpoint at which the member listens.
     ///   - release: the release of all nodes; nil to detect it.
     ///   - namedNodes: the nodes that the operator named. They count as servers when they do not run.
-    public init(
+    package init(
         cluster: Int32, node: Int32, address: IPEndpoint, release: Release? = nil, namedNodes: Set<Int32> = [],
         at time: CaptureTime
     ) {
@@ -70,7 +70,7 @@ public struct LiveClusterObserver: Sendable {
 
     /// Processes a packet that the member received.
     /// - Parameter source: the address from which it came.
-    public mutating func receive(
+    package mutating func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: IPAddress, at time: CaptureTime
     ) {
         receive(
@@ -117,12 +117,12 @@ public struct LiveClusterObserver: Sendable {
     }
 
     /// Returns the newest release that fits the packets of a node.
-    public func release(of node: Int32) -> Release { packets.capture.release(of: CapturedNode(id: node)) }
+    package func release(of node: Int32) -> Release { packets.capture.release(of: CapturedNode(id: node)) }
 
     // MARK: State
 
     /// Updates nodes, links and capabilities from the knowledge of the member.
-    public mutating func note(_ snapshot: ClusterSnapshot, at time: CaptureTime) {
+    package mutating func note(_ snapshot: ClusterSnapshot, at time: CaptureTime) {
         now = max(now, time)
         for peer in snapshot.nodes {
             var known = nodes[peer.node] ?? ObservedCluster.Node(id: peer.node)
@@ -153,7 +153,7 @@ public struct LiveClusterObserver: Sendable {
     }
 
     /// Updates the state of a server from its management interface.
-    public mutating func note(_ report: ServerReport, of id: Int32) {
+    package mutating func note(_ report: ServerReport, of id: Int32) {
         now = max(now, report.time)
         var report = report
         // The member itself is not a part of the cluster.
@@ -307,7 +307,7 @@ public struct LiveClusterObserver: Sendable {
     }
 
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
-    public mutating func noteSilence(of id: Int32) {
+    package mutating func noteSilence(of id: Int32) {
         (live.servers[id], live.reached[id]) = (nil, nil)
         live.allLinksDown[id] = nil
         live.hosts.note(nil, of: id)
@@ -336,7 +336,7 @@ public struct LiveClusterObserver: Sendable {
     package mutating func noteRefusal(by id: Int32, at time: CaptureTime) { refusals[id] = time }
 
     /// Records an attempt to connect to a node to which no other node has a link.
-    public mutating func noteConnection(
+    package mutating func noteConnection(
         to id: Int32, at url: BINEndpoint, _ result: LiveObservations.ConnectionResult, at time: CaptureTime
     ) {
         now = max(now, time)

@@ -1,19 +1,19 @@
-public import BINCapture
+package import BINCapture
 package import BINMessages
 import BINReplica
-public import BINWire
+package import BINWire
 import ManagementProtocol
 
 /// The observations that only a member of a live cluster and the management interfaces of its servers can make.
-public struct LiveObservations: Sendable {
+package struct LiveObservations: Sendable {
     /// A link that a running server does not use.
-    public struct MissingLink: Hashable, Sendable {
-        public var since: CaptureTime
+    package struct MissingLink: Hashable, Sendable {
+        package var since: CaptureTime
         /// The state of the link in the words of the server, such as `Probe`; nil if only its absence is known.
-        public var state: String?
+        package var state: String?
     }
 
-    public enum ConnectionResult: Hashable, Sendable {
+    package enum ConnectionResult: Hashable, Sendable {
         case accepted
         /// The host answered that nothing listens on the port.
         case refused
@@ -21,25 +21,25 @@ public struct LiveObservations: Sendable {
     }
 
     /// Attempts to connect to a node to which no other node has a link.
-    public struct LostNode: Hashable, Sendable {
-        public var attempts: Attempts
+    package struct LostNode: Hashable, Sendable {
+        package var attempts: Attempts
         /// The result of the latest attempt.
-        public var result: ConnectionResult
+        package var result: ConnectionResult
         /// The address of the node, such as `bin:10.0.0.3:5555`.
-        public var url: String
+        package var url: String
     }
 
     /// The differences between the data of one node and those of most others.
-    public struct DataDifference: Hashable, Sendable {
-        public var node: Int32
-        public var capability: String
-        public var time: CaptureTime
+    package struct DataDifference: Hashable, Sendable {
+        package var node: Int32
+        package var capability: String
+        package var time: CaptureTime
         /// The names of phones, or the Call-IDs, that only the other nodes have.
-        public var missing: [String]
+        package var missing: [String]
         /// The names of phones, or the Call-IDs, that only this node has.
-        public var surplus: [String]
+        package var surplus: [String]
         /// The number of records on the node.
-        public var count: Int
+        package var count: Int
         /// Whether repeated comparisons have shown the difference.
         package var isLasting = false
         /// The names of phones for which this node has another source address, Path or set of methods than others.
@@ -51,18 +51,18 @@ public struct LiveObservations: Sendable {
     }
 
     /// The links that the first node of a pair does not use, although the second runs.
-    public var missingLinks: [NodePair: MissingLink] = [:]
+    package var missingLinks: [NodePair: MissingLink] = [:]
     /// The links between two nodes that were not asked, of which no server has heard.
     var unheardLinks: Set<NodePair> = []
     /// The URLs at which the member reaches nodes directly, by node id.
-    public var urls: [Int32: BINEndpoint] = [:]
+    package var urls: [Int32: BINEndpoint] = [:]
     /// The nodes to which no other node has a link, by node id.
-    public var lostNodes: [Int32: LostNode] = [:]
+    package var lostNodes: [Int32: LostNode] = [:]
     /// For each named node that has sent the member no packet, the time since which other nodes report it as Up.
     package var unheard: [Int32: CaptureTime] = [:]
-    public var differences: [DataDifference] = []
+    package var differences: [DataDifference] = []
     /// The latest reports of management interfaces, by node id.
-    public var servers: [Int32: ServerReport] = [:]
+    package var servers: [Int32: ServerReport] = [:]
     /// Whether no member observes, so that the servers alone tell about nodes and links.
     var isPassive = false
     /// Whether agents pass on the reports of other servers, and say which ones they lack.
@@ -104,18 +104,18 @@ public struct LiveObservations: Sendable {
 }
 
 /// The state of a server in its own words, from its management interface.
-public struct ServerReport: Hashable, Sendable {
-    public var time: CaptureTime
+package struct ServerReport: Hashable, Sendable {
+    package var time: CaptureTime
     /// The states of the links to all nodes that the server knows, such as `Up` or `Probe`.
-    public var links: [Int32: String] = [:]
+    package var links: [Int32: String] = [:]
     /// The URLs of all nodes that the server knows.
-    public var urls: [Int32: BINEndpoint] = [:]
+    package var urls: [Int32: BINEndpoint] = [:]
     /// The capabilities that are enabled. The value is true if the server has all data.
-    public var capabilities: [String: Bool] = [:]
+    package var capabilities: [String: Bool] = [:]
     /// The sharing tags. The value is true if the tag is active on this server.
-    public var tags: [String: Bool] = [:]
+    package var tags: [String: Bool] = [:]
     /// The number of stored contacts.
-    public var contacts: Int?
+    package var contacts: Int?
     package var release: Release?
     /// Whether the server has its nodes from the table clusterer; nil if that is unknown.
     package var hasTable: Bool?
@@ -128,7 +128,7 @@ public struct ServerReport: Hashable, Sendable {
     /// The state of the link to a node that the server has disabled.
     package static let disabled = "disabled"
 
-    public init(at time: CaptureTime) { self.time = time }
+    package init(at time: CaptureTime) { self.time = time }
 
     /// The nodes to which the server calls its link up.
     var linkedNodes: Set<Int32> { Set(links.keys.filter { link(to: $0) == .up }) }
@@ -138,7 +138,7 @@ public struct ServerReport: Hashable, Sendable {
 
 extension ObservedCluster {
     /// The number of nodes that run at the end of the period.
-    public var runningNodes: Int { nodes.values.count { $0.isRunning(at: end) } }
+    package var runningNodes: Int { nodes.values.count { $0.isRunning(at: end) } }
 }
 
 extension LiveObservations {

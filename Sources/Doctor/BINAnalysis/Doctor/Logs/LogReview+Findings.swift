@@ -1,5 +1,4 @@
 package import BINCapture
-import BINWire
 import Phrases
 
 extension LogReview {

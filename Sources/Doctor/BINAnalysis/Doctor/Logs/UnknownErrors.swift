@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 import Phrases
 
 /// The unrecognised errors of a log. Only their origin shows their subject.

@@ -1,6 +1,3 @@
-import BINCapture
-import BINWire
-import ManagementProtocol
 import Phrases
 
 extension DiagnosticRule {

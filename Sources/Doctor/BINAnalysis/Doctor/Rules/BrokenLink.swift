@@ -1,6 +1,4 @@
-import BINCapture
 import BINMessages
-import BINWire
 import Phrases
 
 extension DiagnosticRule {

@@ -1,7 +1,5 @@
-import BINCapture
 import BINMessages
 import BINReplica
-import BINWire
 import Phrases
 
 extension DiagnosticRule {

@@ -1,6 +1,3 @@
-import BINCapture
-import BINMessages
-import BINWire
 import ManagementProtocol
 import Phrases
 import ServerFacts

@@ -1,5 +1,3 @@
-import BINCapture
-
 extension DiagnosticRule {
     static let clocksDiffer: Self = Self(
         "clocks-differ", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],

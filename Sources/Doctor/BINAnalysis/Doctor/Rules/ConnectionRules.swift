@@ -1,4 +1,3 @@
-import BINCapture
 import BINWire
 
 // The rules that read TCP alone, and the two that state a failure without its cause.

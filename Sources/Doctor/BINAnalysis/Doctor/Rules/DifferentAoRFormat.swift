@@ -1,4 +1,3 @@
-import BINCapture
 import BINMessages
 
 extension DiagnosticRule {

@@ -1,5 +1,3 @@
-import BINCapture
-import BINWire
 import Phrases
 import ServerFacts
 

@@ -1,7 +1,4 @@
-import BINCapture
 import BINMessages
-import BINWire
-import ManagementProtocol
 
 extension DiagnosticRule {
     static let disabledNode: Self = Self(

@@ -1,5 +1,3 @@
-import BINCapture
-
 extension DiagnosticRule {
     static let disputedGateway: Self = Self(
         "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],

@@ -1,5 +1,3 @@
-import BINCapture
-import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol

@@ -1,6 +1,4 @@
-import BINCapture
 import BINMessages
-import BINWire
 import ManagementProtocol
 import Phrases
 import ServerFacts

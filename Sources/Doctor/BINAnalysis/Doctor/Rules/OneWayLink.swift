@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 import Phrases
 
 extension DiagnosticRule {

@@ -1,4 +1,3 @@
-import BINCapture
 import ServerFacts
 
 extension DiagnosticRule {

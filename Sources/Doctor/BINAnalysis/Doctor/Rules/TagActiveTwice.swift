@@ -1,5 +1,4 @@
 import BINCapture
-import BINMessages
 
 extension DiagnosticRule {
     static let tagActiveTwice: Self = Self(

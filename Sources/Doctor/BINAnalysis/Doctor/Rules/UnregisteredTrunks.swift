@@ -1,5 +1,3 @@
-import BINCapture
-import BINWire
 import ManagementProtocol
 import ServerFacts
 

@@ -1,7 +1,5 @@
-import BINCapture
 import BINMessages
 import BINReplica
-import BINWire
 
 extension DiagnosticRule {
     static let unreadableRecords: Self = Self(

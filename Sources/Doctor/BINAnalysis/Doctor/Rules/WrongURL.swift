@@ -1,4 +1,3 @@
-import BINCapture
 import BINWire
 
 extension DiagnosticRule {

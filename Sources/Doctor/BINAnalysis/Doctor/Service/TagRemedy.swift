@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 extension ObservedCluster {
     /// Returns the way to give a sharing tag its one owner.

@@ -1,4 +1,3 @@
-import BINWire
 import ManagementProtocol
 import Phrases
 import ServerFacts

@@ -1,6 +1,4 @@
-import BINMessages
 import BINReplica
-import BINWire
 import ManagementProtocol
 import Phrases
 import ServerFacts

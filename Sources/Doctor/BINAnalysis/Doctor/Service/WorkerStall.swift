@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 import ManagementProtocol
 
 /// A lasting sign that a server does not handle its SIP messages (MI-23).

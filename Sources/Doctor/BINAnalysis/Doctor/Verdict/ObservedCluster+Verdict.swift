@@ -1,6 +1,5 @@
 import BINCapture
 import BINMessages
-import BINWire
 import ManagementProtocol
 import ServerFacts
 

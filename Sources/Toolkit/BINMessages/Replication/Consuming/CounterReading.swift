@@ -31,7 +31,7 @@ extension PipeCount {
 
     /// Returns the counts of received pipes. Throws if a pipe has no name, or an unknown algorithm or flag (RX-37).
     fileprivate static func counts(
-        _ pipes: [Pipe], in layout: PipeLayout, _ bytes: RawSpan
+        _ pipes: [PipeEntry], in layout: PipeLayout, _ bytes: RawSpan
     ) throws(FieldFlaw) -> [PipeCount] {
         var counts: [PipeCount] = []
         counts.reserveCapacity(pipes.count)

@@ -1,13 +1,13 @@
 import BINWire
 
 /// Encodes the contents of sync chunks, without size and marker. To encode whole packets, use ``ContactSyncProducer``.
-public struct ChunkContents: ~Copyable, Sendable {
+package struct ChunkContents: ~Copyable, Sendable {
     /// The release of the node that requested the sync.
-    public let release: Release
+    package let release: Release
     /// The data version of contacts; nil if the release cannot sync them.
-    public let contactVersion: Int16?
+    package let contactVersion: Int16?
     /// The data version of dialogs; nil if the release cannot sync them.
-    public let dialogVersion: Int16?
+    package let dialogVersion: Int16?
 
     private let contactLayout: ContactLayout?
     private let dialogLayout: DialogLayout?
@@ -16,7 +16,7 @@ public struct ChunkContents: ~Copyable, Sendable {
     private var contactChunk = ContactSyncChunk()
 
     /// - Throws: ``ProductionFailure/notInRelease(_:_:)`` for releases before 2.4, which have no sync.
-    public init(for release: Release) throws(ProductionFailure) {
+    package init(for release: Release) throws(ProductionFailure) {
         let layouts = ReplicationLayouts(release)
         guard layouts.sync != nil else { throw .notInRelease("syncs", release) }
         self.release = release
@@ -28,7 +28,7 @@ public struct ChunkContents: ~Copyable, Sendable {
     }
 
     /// Returns the chunk content for an AoR. Send the chunks of its contacts directly after it.
-    public mutating func content(of record: AoRRecord) throws(ProductionFailure) -> [UInt8] {
+    package mutating func content(of record: AoRRecord) throws(ProductionFailure) -> [UInt8] {
         guard let contactLayout else { throw .notInRelease("contact sync", release) }
         arena.clear()
         contactChunk.kind = 0
@@ -37,7 +37,7 @@ public struct ChunkContents: ~Copyable, Sendable {
     }
 
     /// Returns the chunk content for a contact of the preceding AoR.
-    public mutating func content(of contact: borrowing Contact) throws(ProductionFailure) -> [UInt8] {
+    package mutating func content(of contact: borrowing Contact) throws(ProductionFailure) -> [UInt8] {
         guard let contactLayout else { throw .notInRelease("contact sync", release) }
         contactChunk.kind = 1
         var texts = contact.texts

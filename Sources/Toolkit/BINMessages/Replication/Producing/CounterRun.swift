@@ -88,7 +88,7 @@ extension CounterRun where M.Layout == PipeLayout {
     ) throws(ProductionFailure) {
         for pipe in pipes {
             arena.clear()
-            var record = try Pipe(pipe, &arena)
+            var record = try PipeEntry(pipe, &arena)
             try add(&record, arena, with: &writer, body)
         }
         try end(with: &writer, body)
@@ -114,7 +114,7 @@ extension ProfileCounter {
     }
 }
 
-extension Pipe {
+extension PipeEntry {
     init(_ count: PipeCount, _ arena: inout TextArena) throws(ProductionFailure) {
         self.init()
         guard !count.name.isEmpty else { throw .empty(field: "pipeName") }

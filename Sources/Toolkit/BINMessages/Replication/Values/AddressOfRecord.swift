@@ -24,7 +24,7 @@ public struct AoRRecord: Hashable, Sendable {
     public var keyValues: KeyValues
 
     /// The maximum value of ``nextContactLabel`` (UL-27).
-    public static let labelLimit: UInt16 = 16383
+    package static let labelLimit: UInt16 = 16383
 
     /// - Parameter label: nil for the label that ``ContactID/init(of:in:)`` puts into contact ids.
     public init(

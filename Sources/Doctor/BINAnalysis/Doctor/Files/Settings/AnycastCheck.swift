@@ -1,5 +1,3 @@
-import BINMessages
-import BINWire
 import ServerFacts
 
 /// Finds the servers that cannot use the messages which `tm` forwards.

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 import ServerFacts
 
 /// Finds the settings that must be equal on all servers, and are not.

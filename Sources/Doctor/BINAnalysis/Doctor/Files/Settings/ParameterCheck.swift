@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 import Phrases
 import ServerFacts
 

@@ -1,4 +1,3 @@
-import BINWire
 import Phrases
 import ServerFacts
 
