@@ -93,7 +93,7 @@ public final class HTTPListener: Service {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    try channel.throttleAccepts(TransportCounters(transport: "http"), configuration.logger)
+                    try channel.pauseAtShortage(TransportCounters(transport: "http"), configuration.logger)
                 }
             }
             .childChannelOption(.allowRemoteHalfClosure, value: true)

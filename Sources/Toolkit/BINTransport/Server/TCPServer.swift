@@ -83,7 +83,7 @@ public final class TCPServer: Service {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    try channel.throttleAccepts(acceptor.intake.counters, configuration.logger)
+                    try channel.pauseAtShortage(acceptor.intake.counters, configuration.logger)
                     try channel.pipeline.syncOperations.addHandler(
                         AcceptQueue(
                             inbox: acceptor.intake.inbox,

@@ -4,14 +4,14 @@ package import NIOCore
 
 extension Channel {
     /// Pauses this listener while file descriptors or memory are short. Counts and logs each pause and each failed accept.
-    package func throttleAccepts(_ counters: TransportCounters, _ logger: Logger) throws {
+    package func pauseAtShortage(_ counters: TransportCounters, _ logger: Logger) throws {
         // The handler must come first, because SwiftNIO's own handler does not pass errors on.
-        try pipeline.syncOperations.addHandler(AcceptThrottle(counters, logger), position: .first)
+        try pipeline.syncOperations.addHandler(AcceptPause(counters, logger), position: .first)
     }
 }
 
 /// Holds back the reads of a listener for a second at a time. SwiftNIO would retry thousands of times per second.
-private final class AcceptThrottle: ChannelDuplexHandler {
+private final class AcceptPause: ChannelDuplexHandler {
     typealias InboundIn = Never
     typealias OutboundIn = Never
 
