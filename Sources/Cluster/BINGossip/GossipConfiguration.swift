@@ -15,7 +15,7 @@ public struct GossipConfiguration: Hashable, Sendable {
     public var site = ""
     /// The rack of this node; empty if unknown. Other nodes can read it, and the gossip itself does not use it.
     public var rack = ""
-    /// The replication groups that this node belongs to (`ReplicationGroups`).
+    /// The groups that this node belongs to, which ``GossipMember/groups(of:)`` tells the others.
     public var groups: [String] = []
     /// The flags, each for a task that only one node may perform at a time.
     public var flags: [FlagConfiguration] = []

@@ -8,6 +8,7 @@ import BINNode
 import BINQuestions
 import BINReplica
 import BINServices
+import BINSources
 import BINTransport
 import BINWire
 import Logging
@@ -69,11 +70,11 @@ private struct Patient {
     }
 
     func doctor(_ servers: [Int32: ManagementClient] = [:]) throws -> ClusterDoctor {
-        var configuration = ClusterDoctor.Configuration(cluster: 1)
-        configuration.member = self.configuration(9, knows: [1])
-        configuration.servers = servers
-        configuration.timeout = .seconds(60)
-        return try ClusterDoctor(configuration)
+        var options = MemberSource.Options()
+        options.timeout = .seconds(60)
+        if !servers.isEmpty { options.poll = ServerPoll(ServerGroup(), others: servers) }
+        let source = try MemberSource(diagnosing: configuration(9, knows: [1]), options)
+        return ClusterDoctor(of: 1, in: source, release: nil, servers: Set(servers.keys))
     }
 
     /// Returns the management interface of a server with fixed answers, at the port after that of the servers.
@@ -129,7 +130,7 @@ private func running<Result: Sendable>(
 
 /// Looks at a cluster until the findings are `expected`, or a minute has passed.
 private func findings(_ doctor: ClusterDoctor, until expected: Set<String>) async throws -> [Finding] {
-    try await doctor.run {
+    try await doctor.source.run {
         try await doctor.look(for: .seconds(12))
         let end = ContinuousClock.now + .seconds(60)
         while ContinuousClock.now < end {
@@ -148,7 +149,7 @@ private func findings(_ doctor: ClusterDoctor, until expected: Set<String>) asyn
         let servers = try (1...3).map { try patient.server($0) }
         let doctor = try patient.doctor()
         let (found, capabilities) = try await running(servers) {
-            try await doctor.run {
+            try await doctor.source.run {
                 try await doctor.look(for: .seconds(12))
                 // On a busy machine, the observer takes longer to see all nodes.
                 _ = await happens {
@@ -195,9 +196,8 @@ private func findings(_ doctor: ClusterDoctor, until expected: Set<String>) asyn
         let one = try await patient.management(1, links: [2: "Probe", 3: "Up"], tag: "backup")
         let two = try await patient.management(2, links: [1: "Down", 3: "Up"], tag: "backup")
         let three = try await patient.management(3, links: [1: "Up", 2: "Up"], contacts: 90)
-        var configuration = ClusterDoctor.Configuration(cluster: 1)
-        configuration.servers = [1: one.1, 2: two.1, 3: three.1]
-        let doctor = try ClusterDoctor(configuration)
+        let source = ServerSource(ServerGroup(), cluster: 1, others: [1: one.1, 2: two.1, 3: three.1])
+        let doctor = ClusterDoctor(of: 1, in: source, release: nil, servers: [1, 2, 3])
         let expected: Set = ["missing-link", "tag-active-nowhere"]
         let found = try await running([one.0, two.0, three.0]) { try await findings(doctor, until: expected) }
         #expect(Set(found.map(\.rule)) == expected)

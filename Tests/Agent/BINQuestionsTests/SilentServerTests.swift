@@ -15,7 +15,7 @@ import Testing
         let group = try await ServerGroup(servers.map { (nil, try ManagementClient(address: "fifo:\($0.fifo)")) })
         let doctor = ClusterDoctor(of: 50, in: ServerSource(group, cluster: nil), release: nil)
         unlink(servers[2].fifo)
-        try await doctor.run {
+        try await doctor.source.run {
             try #require(await happens { doctor.silent[3] != nil })
             try await doctor.compareData()
             // On a busy machine, another server can be late for a moment.

@@ -164,7 +164,7 @@ import Testing
         #expect(NodeLoad(Array(text.utf8)) == nil)
     }
 
-    @Test func `a capability is replicated to the nodes of its groups`() {
+    @Test func `a member knows the groups of the others`() {
         let now = Instant(nanoseconds: 0, unixSeconds: 10)
         var member = GossipMember(
             GossipConfiguration(cluster: 1, node: 1, url: BINEndpoint(host: "10.0.0.1", port: 5555)), seed: 1, at: now)
@@ -175,10 +175,7 @@ import Testing
                     since: 0,
                     entries: [StateEntry(key: GossipKey.groups, version: 1, value: Array(groups.utf8))]))
         }
-        let replication = ReplicationGroups(["usrloc-contact-repl": ["edge"], "dialog-dlg-repl": ["core", "edge"]])
-        #expect(member.recipients(of: "usrloc-contact-repl", replication) == [2, 3])
-        #expect(member.recipients(of: "dialog-dlg-repl", replication) == [2, 3, 4])
-        #expect(member.recipients(of: "ratelimit-pipe-repl", replication) == [2, 3, 4, 5])
+        #expect([2, 3, 5].map(member.groups) == [["edge"], ["core", "edge"], []])
     }
 
     @Test func `the generation of an earlier process run is exceeded, and an implausible one is ignored`() {

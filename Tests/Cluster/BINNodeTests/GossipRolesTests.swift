@@ -74,11 +74,6 @@ import Testing
             for _ in 0..<400 { counts[try #require(await nodes[0].destination(among: [2, 3])), default: 0] += 1 }
             #expect(counts[3] ?? 0 > 2 * (counts[2] ?? 0), "\(counts)")
 
-            // A capability can be replicated to one group only.
-            let groups = ReplicationGroups(["usrloc-contact-repl": ["edge"]])
-            #expect(await nodes[0].recipients(of: "usrloc-contact-repl", groups) == [2])
-            #expect(await nodes[0].recipients(of: "dialog-dlg-repl", groups) == [2, 3])
-
             // The first node crashes. The next one registers with a higher fencing number, and the others ping its
             // contacts.
             first.cancel()

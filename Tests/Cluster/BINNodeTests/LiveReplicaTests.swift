@@ -157,11 +157,12 @@ import Testing
         let three = try cluster.node(3, knows: [2]) { $0.nodes.append(cluster.misplaced(1)) }
         try await running([one, two, three]) {
             try await one.waitUntilUp(3, busyLimit)
-            let restored = await replica.restore((0..<20).map(contact), over: one)
-            #expect(restored.count == 20 && restored.refused == 0)
+            let restored = await one.restore((0..<20).map { .contact(contact($0)) }, on: [2, 3]) { _ in
+                [cluster.release]
+            }
+            #expect(restored.refused == 0)
             #expect(restored.nodes == 1)
             #expect(restored.failures == [3: .notLinked(3)])
-            #expect(replica.read { $0.contacts.count } == 20)
         }
     }
 
@@ -181,7 +182,9 @@ import Testing
         let three = try cluster.node(3, knows: [1], handlers: late.handlers)
         try await running([one, two]) {
             try await one.waitUntilUp(2, busyLimit)
-            let restoring = Task { await replica.restore(contacts, over: one) }
+            let restoring = Task {
+                await one.restore(contacts.map { .contact($0) }, on: [2, 3]) { _ in [cluster.release] }
+            }
             try await Task.sleep(for: .milliseconds(500))
             try await running([three]) {
                 #expect(await restoring.value.nodes == 2)

@@ -235,8 +235,15 @@
             let servers = try await RedisServers(1, cluster: false)
             var replica = Replica(ReplicaConfiguration(release: Release(4, 0, 1), seed: 1))
             let now = ReplicaTime(seconds: 1_700_000_000)
+            var producer = try ReplicationProducer(
+                for: .newest, routing: Routing(cluster: 1, source: 1, destination: 2))
+            var changes = ReplicaChanges()
             for number in 0..<40 {
-                _ = try replica.pipes.check("pipe \(number)", limit: 9, .tailDrop, at: now)
+                let pipe = PipeCount(name: "pipe \(number)", algorithm: .tailDrop, limit: 9, count: 1)
+                for packet in try producer.pipeCounts([pipe]) {
+                    let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+                    replica.apply(packet.span.bytes, header, from: 1, release: .newest, at: now, into: &changes)
+                }
                 try replica.profiles.setOwn("profile \(number)", count: 1)
             }
             let copy = replica
@@ -402,12 +409,14 @@
             }
         }
 
-        private func killPrimary(of servers: RedisServers, underLoadOf cluster: TestCluster) async throws {
+        private nonisolated(nonsending) func killPrimary(of servers: RedisServers, underLoadOf cluster: TestCluster)
+            async throws
+        {
             var random = SeededRandom.printed()
             var live: [Int: Contact] = [:]
             // The time increases with every registration, even after a delete.
             var time: UInt64 = 1_700_000_000
-            func load(_ count: Int) async throws {
+            nonisolated(nonsending) func load(_ count: Int) async throws {
                 for _ in 0..<count {
                     time += 1
                     let number = Int.random(in: 0..<3000, using: &random)
@@ -470,7 +479,8 @@
                         try await Task.sleep(for: .seconds(2.5))
                     }
                     for number in 0..<500 { try await cluster.register(Self.contact(number)) }
-                    #expect(await happens { (try? Self.held(servers.location).count) == 500 })
+                    let location = servers.location
+                    #expect(await happens { (try? Self.held(location).count) == 500 })
                 }
             }
         }

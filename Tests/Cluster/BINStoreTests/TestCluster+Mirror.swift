@@ -4,8 +4,9 @@ import OpenSIPSBIN
 
 extension TestCluster {
     /// Runs a mirror of these servers while `body` runs.
-    func mirror(
-        to sink: any RecordSink, as id: Int32 = 9, replaces: Bool = false, _ body: (ClusterMirror) async throws -> Void
+    nonisolated(nonsending) func mirror(
+        to sink: any RecordSink, as id: Int32 = 9, replaces: Bool = false,
+        _ body: nonisolated(nonsending) (ClusterMirror) async throws -> Void
     ) async throws {
         try await join(as: id) { cluster in
             let mirror = ClusterMirror(of: cluster, to: sink, replaces: replaces)

@@ -97,16 +97,11 @@ extension OwnNode {
     /// Broadcasts the counters of this node: one call in two profiles, and a pipe in use.
     private func broadcastCounters() async throws {
         var producer = try ReplicationProducer(for: release, routing: Routing(cluster: 1, source: 1, destination: 2))
-        try replica.change { replica throws(ReplicaChange.Reason) in
-            try replica.profiles.setOwn("calls", count: 1)
-            try replica.profiles.setOwn("caller", value: "alice", count: 1)
-        }
+        let profiles = [
+            ProfileCount(profile: "calls", count: 1), ProfileCount(profile: "caller", value: "alice", count: 1),
+        ]
+        let pipes = [PipeCount(name: "calls", algorithm: .tailDrop, limit: 100, count: 1)]
         while !Task.isCancelled {
-            let now = replica.now
-            let (profiles, pipes) = try replica.change { replica throws(ReplicaChange.Reason) in
-                _ = try replica.pipes.check("calls", limit: 100, .tailDrop, at: now)
-                return (replica.profiles.round(), replica.pipes.round(at: now))
-            }
             for packet in try producer.profileCounts(profiles) + producer.pipeCounts(pipes) {
                 // Broadcasting fails if there is no other node.
                 _ = try? await node.broadcast(Routing.removed(from: packet))

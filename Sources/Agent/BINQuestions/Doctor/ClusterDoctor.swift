@@ -10,32 +10,8 @@ import Scheduling
 
 /// Observes a live cluster: as a member without data, and through the management interfaces of its servers.
 ///
-/// ```swift
-/// let doctor = ClusterDoctor(configuration)
-/// let findings = try await doctor.run {
-///     try await doctor.look(for: .seconds(30))
-///     return doctor.cluster.findings()
-/// }
-/// ```
-///
 /// The member takes no pings and attracts no routes, but its arrival makes servers sync their dialogs (DL-35).
 package final class ClusterDoctor: Sendable {
-    package struct Configuration: Sendable {
-        package var cluster: Int32
-        /// The member that observes; nil to use only the management interfaces.
-        package var member: ClusterNode.Configuration?
-        /// The release of all nodes; nil to detect it.
-        package var release: Release?
-        /// The management interfaces of servers, by node id.
-        package var servers: [Int32: ManagementClient] = [:]
-        /// Whether ``compareData()`` also reads the data of a cluster with one node, where there is nothing to compare.
-        package var readsSingleNode = false
-        /// The timeout for reaching the first node.
-        package var timeout: Duration = .seconds(20)
-
-        package init(cluster: Int32) { self.cluster = cluster }
-    }
-
     package let source: any ClusterSource
     package let copies: LiveCopies
     package let id: Int32
@@ -46,19 +22,6 @@ package final class ClusterDoctor: Sendable {
     /// Why the records of a kind were not compared in the latest attempt.
     private let obstacles = SharedValue<[ClusterRecord.Kind: String]>([:])
     private var node: ClusterNode? { source.memberSource?.node }
-
-    /// - Throws: see ``BINNode/ClusterNode/init(_:handlers:others:)``.
-    package convenience init(_ configuration: Configuration) throws {
-        var options = MemberSource.Options()
-        (options.release, options.timeout) = (configuration.release, configuration.timeout)
-        if !configuration.servers.isEmpty { options.poll = ServerPoll(ServerGroup(), others: configuration.servers) }
-        let source: any ClusterSource =
-            try configuration.member.map { try MemberSource(diagnosing: $0, options) }
-            ?? ServerSource(ServerGroup(), cluster: configuration.cluster, others: configuration.servers)
-        self.init(
-            of: configuration.cluster, in: source, release: configuration.release,
-            servers: Set(configuration.servers.keys), readsAll: configuration.readsSingleNode)
-    }
 
     /// Begins to observe one cluster of a live source that does not run yet.
     /// - Parameters:
@@ -108,13 +71,7 @@ package final class ClusterDoctor: Sendable {
             + obstacles.act { $0.map { "the \($0)s one by one: \($1)" }.sorted() }
     }
 
-    /// Joins the cluster, observes it while `task` runs, and leaves.
-    /// - Throws: ``BINNode/SessionError``, or the error of `task`.
-    package func run<Result: Sendable>(_ task: @escaping @Sendable () async throws -> Result) async throws -> Result {
-        try await source.run(while: task)
-    }
-
-    /// Observes the cluster for a time, and compares the data of its nodes once. Call this inside ``run(_:)``.
+    /// Observes the cluster for a time, and compares the data of its nodes once. The source must run.
     /// Returns at once if neither a node nor a management interface answers.
     /// - Throws: ``BINNode/SessionError/notReached(_:)`` if no node can be reached, and no management interface is known.
     package func look(for duration: Duration) async throws {

@@ -3,6 +3,18 @@ package import BINMessages
 package import BINReplica
 import BINWire
 
+/// The result of restoring records on other nodes.
+package struct RestoredContacts: Sendable {
+    /// The number of records.
+    package var count = 0
+    /// The number of records that the release of a node cannot replicate.
+    package var refused = 0
+    /// The number of nodes that confirmed all packets.
+    package var nodes = 0
+    /// The nodes that did not confirm all packets, each with the reason.
+    package var failures: [Int32: NodeError] = [:]
+}
+
 extension ClusterNode {
     /// Sends contacts or dialogs to nodes that have lost them, and waits for their confirmations.
     /// - Parameter releases: returns the releases whose layouts a node may get. The first that can represent a record is used.

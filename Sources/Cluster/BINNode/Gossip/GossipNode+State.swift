@@ -102,11 +102,6 @@ extension GossipNode {
         return member.destination(among: nodes, using: &random)
     }
 
-    /// Returns the members to which packets of a capability are sent.
-    package func recipients(of capability: WireName, _ groups: ReplicationGroups) -> [Int32] {
-        member.recipients(of: capability, groups)
-    }
-
     // MARK: Flag ownership
 
     /// Returns the fencing number if this node owns the flag now, otherwise nil (GS-32).

@@ -1,74 +1,26 @@
-package import BINMessages
+import BINMessages
 import BINWire
 
 /// The rate-limit pipes with the counts of all nodes (Spec/ratelimit.md).
 public struct PipeStore: Sendable {
     package let parameters: PipeParameters
-    private let rules: PipeRules
+    private let retention: PipeRetention
     private(set) var pipes: NameTable<PipeCounter>
     /// Whether names that are not UTF-8 are accepted.
     var keepsAllNames = false
     /// Whether pipes take the present limits of their senders. A server keeps the first one (RL-12).
     package var followsLimits = false
-    private var intervalStart: ReplicaTime?
 
     init(release: Release, parameters: PipeParameters, seed: UInt64) {
         (self.parameters, pipes) = (parameters, NameTable(seed: seed))
-        rules = PipeRules(release)
+        retention = PipeRetention(release)
     }
 
     public var count: Int { pipes.count }
 
-    // MARK: Decisions
-
-    /// Counts a call and returns whether it may pass. Creates the pipe if necessary.
-    /// - Parameters:
-    ///   - pipe: the name of the pipe; since 3.3 without the suffix `/b`.
-    ///   - limit: the maximum number of calls per second, interval or window (see `algorithm` and ``PipeParameters``).
-    ///   - algorithm: the algorithm for a new pipe. Existing pipes keep theirs.
-    ///   - now: the time, which must not go back.
-    /// - Throws: the reason ``ReplicaChange/Reason/limit(_:)`` if there are too many pipes.
-    package mutating func check(
-        _ pipe: String, limit: Int32, _ algorithm: PipeAlgorithm, load: LocalLoad = LocalLoad(), at now: ReplicaTime
-    ) throws(ReplicaChange.Reason) -> Bool {
-        advance(to: now)
-        let new = PipeCounter(algorithm: algorithm, flags: .bin, limit: limit, lastUse: now)
-        guard let index = pipes.index(of: pipe) ?? add(new, as: pipe) else { throw .limit(.pipes) }
-        pipes.values[index].limit = limit
-        pipes.values[index].lastUse = now
-        pipes.values[index].lastLocalUse = now
-        return pipes.values[index].hit(load, at: now, parameters)
-    }
-
     /// Returns the index of the new pipe, or nil if there are too many.
     private mutating func add(_ pipe: PipeCounter, as name: String) -> Int? {
         pipes.count < parameters.pipeLimit ? pipes.add(pipe, as: name) : nil
-    }
-
-    /// Returns whether a pipe is over its limit, without counting a call; nil if the pipe does not exist.
-    package func isOverLimit(_ pipe: String, at now: ReplicaTime) -> Bool? {
-        guard let counter = pipes[pipe] else { return nil }
-        let total = counter.current + counter.othersSum(at: now, parameters)
-        switch counter.algorithm {
-        case .tailDrop: return total > Int(counter.limit) * parameters.factor
-        case .slidingWindow: return total > Int(counter.limit)
-        case .red: return counter.load > 1
-        case .none, .feedback, .network: return false
-        }
-    }
-
-    /// Ends the counting intervals that are over at `now`.
-    public mutating func advance(to now: ReplicaTime) {
-        let interval = max(1, parameters.interval)
-        guard let start = intervalStart else {
-            intervalStart = now
-            return
-        }
-        guard now > start else { return }
-        let passed = (now.milliseconds - start.milliseconds) / interval
-        guard passed > 0 else { return }
-        intervalStart = start.advanced(by: passed * interval)
-        for index in pipes.values.indices { pipes.values[index].endInterval(gap: passed > 1, parameters) }
     }
 
     // MARK: Lists
@@ -85,13 +37,8 @@ public struct PipeStore: Sendable {
     private func record(_ name: String, _ pipe: PipeCounter, _ now: ReplicaTime) -> PipeRecord {
         PipeRecord(
             name: name, algorithm: pipe.algorithm, limit: pipe.limit, flags: pipe.flags,
-            total: pipe.current + pipe.othersSum(at: now, parameters),
+            total: pipe.total(at: now, parameters),
             nodes: pipe.peers.counts(at: now, expiry: parameters.peerExpiry), time: now)
-    }
-
-    func count(_ name: String, _ pipe: PipeCounter) -> PipeCount {
-        PipeCount(
-            name: name, algorithm: pipe.algorithm, limit: pipe.limit, count: pipe.advertised, flags: pipe.flags)
     }
 
     // MARK: From peers
@@ -184,53 +131,21 @@ public struct PipeStore: Sendable {
         return add(pipe, as: record.name) != nil
     }
 
-    // MARK: Broadcasts
-
-    /// Returns the counts to broadcast (RL-7, RL-8), ordered by name. Counts of 0 are included.
-    package mutating func round(at now: ReplicaTime) -> [PipeCount] {
-        advance(to: now)
-        var counts: [PipeCount] = []
-        for (name, pipe) in pipes.sorted {
-            guard rules.sendsFlaggedOnly ? pipe.flags.contains(.bin) : !pipe.flags.contains(.cachedb) else { continue }
-            if rules.leavesUnusedOut {
-                guard let use = pipe.lastLocalUse, use.advanced(by: parameters.pipeExpiry) >= now else { continue }
-            }
-            counts.append(count(name, pipe))
-        }
-        return counts
-    }
-
-    /// Returns this cluster's counts for other clusters (RL-3). Only TAILDROP pipes with the BIN flag are included.
-    package mutating func bridgeRound(at now: ReplicaTime) -> [PipeCount] {
-        advance(to: now)
-        var counts: [PipeCount] = []
-        for (name, pipe) in pipes.sorted
-        where pipe.algorithm == .tailDrop && pipe.flags.contains(.bin) {
-            var count = count(name, pipe)
-            count.count = Int32(clamping: pipe.current + pipe.peers.sum(at: now, expiry: parameters.peerExpiry))
-            counts.append(count)
-        }
-        return counts
-    }
-
     // MARK: Time
 
-    /// Starts a new counting interval if the current one is over. Also removes expired counts of other nodes (RL-15)
-    /// and unused pipes (RL-17).
+    /// Removes expired counts of other nodes (RL-15) and unused pipes (RL-17).
     mutating func expire(at now: ReplicaTime, into changes: inout ReplicaChanges) {
-        advance(to: now)
         for index in pipes.values.indices.reversed() {
             let pipe = pipes.values[index]
             let isOver: Bool
-            switch rules.expiryMargin {
+            switch retention {
             case .none: isOver = pipe.lastUse.advanced(by: parameters.pipeExpiry) < now
             case .interval:
                 isOver =
-                    isUnusedHere(pipe, now)
-                    && pipe.lastUse.advanced(by: parameters.pipeExpiry).advanced(by: parameters.interval) < now
+                    pipe.lastUse.advanced(by: parameters.pipeExpiry).advanced(by: parameters.interval) < now
             case .peers:
                 let expiry = max(parameters.peerExpiry, parameters.usesBridges ? parameters.bridgeExpiry : 0)
-                isOver = isUnusedHere(pipe, now) && pipe.lastUse.advanced(by: expiry) < now
+                isOver = pipe.lastUse.advanced(by: expiry) < now
             }
             if isOver {
                 changes.append(.pipe(pipes.name(at: index)), .expired)
@@ -240,9 +155,5 @@ public struct PipeStore: Sendable {
                 changes.append(.pipe(pipes.name(at: index)), .updated)
             }
         }
-    }
-
-    private func isUnusedHere(_ pipe: PipeCounter, _ now: ReplicaTime) -> Bool {
-        pipe.lastLocalUse.map { $0.advanced(by: parameters.pipeExpiry) < now } ?? true
     }
 }

@@ -1,7 +1,7 @@
+import BINReplica
+
 /// The rule by which a node selects the contacts that it pings (Spec/usrloc.md, ping work).
-package enum PingDuty: Hashable, Sendable {
-    /// Every node pings every contact. This is the rule up to 2.3, and later without shared pinging (UL-40).
-    case everyContact
+enum PingDuty: Hashable, Sendable {
     /// A node pings the contacts of each AoR whose hash modulo `count` equals the `index` of the node (UL-41).
     case cooperation(index: UInt32, count: UInt32)
     /// A node pings contacts without a sharing tag, and contacts whose tag is active on this node (UL-42).
@@ -9,7 +9,7 @@ package enum PingDuty: Hashable, Sendable {
 
     /// Returns the duty of `node` if it shares the pings with other nodes.
     /// - Parameter others: the other reachable nodes on which the capability `usrloc-contact-repl` has the state OK.
-    package static func cooperation(of node: Int32, with others: some Sequence<Int32>) -> PingDuty {
+    static func cooperation(of node: Int32, with others: some Sequence<Int32>) -> PingDuty {
         var index: UInt32 = 0
         var count: UInt32 = 1
         for other in Set(others) where other != node {
@@ -23,9 +23,8 @@ package enum PingDuty: Hashable, Sendable {
     /// - Parameters:
     ///   - hash: the hash of its address of record.
     ///   - tag: returns its sharing tag. Called only if the duty depends on tags.
-    package func includes(hash: UInt32, tag: () -> String?) -> Bool {
+    func includes(hash: UInt32, tag: () -> String?) -> Bool {
         switch self {
-        case .everyContact: true
         case .cooperation(let index, let count): count == 0 || hash % count == index
         case .ownership(let activeTags): tag().map { activeTags.contains($0) } ?? true
         }
@@ -34,7 +33,7 @@ package enum PingDuty: Hashable, Sendable {
 
 extension ContactStore {
     /// Returns whether a node with `duty` pings a contact; false if the contact was deleted.
-    package func isPinged(_ contact: ContactHandle, by duty: PingDuty) -> Bool {
+    func isPinged(_ contact: ContactHandle, by duty: PingDuty) -> Bool {
         guard let aor = addressOfRecord(of: contact), let hash = self.aor(aor)?.hash else { return false }
         return duty.includes(hash: hash) { self.contact(contact)?.sharingTag }
     }
