@@ -18,7 +18,7 @@ import Testing
         let sources = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../../Sources").standardized
         var used: Set<String> = []
         for folder in [
-            "Services", "Cluster/OpenSIPSBIN", "Agent/BINQuestions", "Agent/AgentProtocol", "Tools/opensips-bin",
+            "Agent", "Cluster/OpenSIPSBIN", "Cluster/BINWeb", "Tools/opensips-bin",
         ] {
             let root = sources.appendingPathComponent(folder)
             for name in try FileManager.default.subpathsOfDirectory(atPath: root.path) where name.hasSuffix(".swift") {

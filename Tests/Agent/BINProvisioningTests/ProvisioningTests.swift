@@ -160,7 +160,7 @@ import Testing
             }
         }
         #expect(error(nil) == "\(path): the file cannot be read: No such file or directory")
-        #expect(error([0xFF, 0xFE, 0xFD]) == "\(path): the file is not UTF-8")
+        #expect(error("id: 1\n# caf".utf8 + [0xE9, 10, 10]) == "\(path): line 2: invalid trailing UTF-8 octet")
         #expect(error([]) == "\(path): the file is empty")
         #expect(
             error([UInt8](repeating: 35, count: ProvisioningFile.longest + 1)).contains("more than 1048576 bytes"))

@@ -182,8 +182,9 @@ import Testing
         let three = try cluster.node(3, knows: [1], handlers: late.handlers)
         try await running([one, two]) {
             try await one.waitUntilUp(2, busyLimit)
+            let missing = replica.snapshot().contacts.missing(contacts).map(ClusterRecord.contact)
             let restoring = Task {
-                await one.restore(contacts.map { .contact($0) }, on: [2, 3]) { _ in [cluster.release] }
+                await one.restore(missing, on: [2, 3]) { _ in [cluster.release] }
             }
             try await Task.sleep(for: .milliseconds(500))
             try await running([three]) {

@@ -33,9 +33,7 @@ import Testing
                 script.replacing("\n", with: "\r\n"), script.replacing("\n", with: "\r"), "\u{FEFF}" + script,
                 script.replacing("  ", with: "\t"),
             ]
-            .map { Array($0.utf8) } + [
-                [0xFF, 0xFE] + script.utf8.flatMap { [$0, 0] }, "# caf".utf8 + [0xE9, 10] + script.utf8,
-            ]
+            .map { Array($0.utf8) } + ["# caf".utf8 + [0xE9, 10] + script.utf8]
         for form in forms { #expect(read(form) == read(script) && ScriptReader.recognises(form)) }
     }
 

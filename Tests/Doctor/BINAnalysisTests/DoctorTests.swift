@@ -426,6 +426,7 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
             cluster.connections[pair] = ObservedConnections()
             cluster.connections[pair]?.unacknowledged = attempts(20, 50, 6)
         }
+        cluster.nodes[3]?.lastSign = time(-100)
         func effects() -> [String] { cluster.findings(by: [.brokenLink]).map(\.effect) }
         #expect(effects() == [ObservedCluster.linkEffect], "nothing shows that node 3 runs")
         cluster.live.servers[3] = ServerReport(at: time(60))

@@ -150,7 +150,8 @@ import Testing
         await #expect(throws: SendError.self) { try await TCPClient(anyPort).waitForDelivery() }
         var configuration = TCPClient.Configuration()
         (configuration.acknowledged, configuration.overflow) = (true, .dropOldest)
-        #expect(throws: SendError.self) { try TCPClient(anyPort, configuration: configuration) }
+        let refusal = #expect(throws: TransportError.self) { try TCPClient(anyPort, configuration: configuration) }
+        #expect(refusal?.code == .invalidConfiguration)
     }
 
     @Test func `a sender gives up if each connection ends at the same packet`() async throws {

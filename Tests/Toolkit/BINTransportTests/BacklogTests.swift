@@ -121,7 +121,8 @@ import Testing
         try await peer.write(packet() + packet().prefix(20))
         #expect(await happens { listener.counters.value(.packetsReceived) == 1 })
         listener.close()
-        let error = await #expect(throws: SendError.self) { try await receiving.value }
+        let error = await #expect(throws: TransportError.self) { try await receiving.value }
+        #expect(error?.code == .packetsLost)
         #expect(error?.description.contains("packets were still arriving") == true)
         peer.close()
     }

@@ -97,11 +97,19 @@ extension OwnNode {
     /// Broadcasts the counters of this node: one call in two profiles, and a pipe in use.
     private func broadcastCounters() async throws {
         var producer = try ReplicationProducer(for: release, routing: Routing(cluster: 1, source: 1, destination: 2))
-        let profiles = [
-            ProfileCount(profile: "calls", count: 1), ProfileCount(profile: "caller", value: "alice", count: 1),
-        ]
-        let pipes = [PipeCount(name: "calls", algorithm: .tailDrop, limit: 100, count: 1)]
+        try replica.change { replica throws(ReplicaChange.Reason) in
+            try replica.profiles.setOwn("calls", count: 1)
+            try replica.profiles.setOwn("caller", value: "alice", count: 1)
+        }
+        // Early releases also broadcast the pipes that only their peers use (RL-8).
+        let repeatsPipes = release < Release(3, 1, 4) || release == Release(3, 2, 0)
         while !Task.isCancelled {
+            let copy = replica.snapshot()
+            let profiles = copy.profiles.round()
+            let heard = copy.pipes.records(at: replica.now).filter { repeatsPipes && $0.name != "calls" }
+            let pipes =
+                [PipeCount(name: "calls", algorithm: .tailDrop, limit: 100, count: 1)]
+                + heard.map { PipeCount(name: $0.name, algorithm: $0.algorithm, limit: $0.limit, count: 0) }
             for packet in try producer.profileCounts(profiles) + producer.pipeCounts(pipes) {
                 // Broadcasting fails if there is no other node.
                 _ = try? await node.broadcast(Routing.removed(from: packet))
