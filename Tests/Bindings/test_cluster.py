@@ -264,7 +264,7 @@ def test_the_examples_work_without_swift_and_end_with_ctrl_c(servers):
 def test_the_guide_has_the_examples_as_they_run():
     guide = (ROOT / "Guides/python-and-c.md").read_text()
     for example in EXAMPLES.glob("*.*"):
-        assert (example.read_text() if example.name == "consumer.c" else f"examples/{example.name})") in guide, example
+        assert (example.read_text() if example.name == "consumer.c" else f"Bindings/{example.name})") in guide, example
 
 
 def test_the_first_program_of_the_guide_publishes_and_prints(servers):
