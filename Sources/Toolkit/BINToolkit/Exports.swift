@@ -55,6 +55,8 @@
 @_exported public import struct BINWire.Routing
 @_exported public import struct BINWire.Text
 @_exported public import struct BINWire.WireError
+@_exported public import struct Logging.Logger
+@_exported public import enum NIOCore.SocketAddress
 
 #if TLS
     @_exported public import struct BINTransport.CertificateFingerprint

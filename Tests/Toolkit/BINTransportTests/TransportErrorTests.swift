@@ -22,6 +22,25 @@ import Testing
         #expect(error?.code == .closed)
     }
 
+    @Test func `a consumer that ends before it has acknowledged all is a loss, also if its port then refuses`()
+        async throws
+    {
+        struct Failure: Error {}
+        let listener = try await PacketListener(on: "tcp:127.0.0.1:0")
+        async let _ = listener.receive { _ in throw Failure() }
+        var sender = PacketSender(to: listener.endpoint)
+        sender.acknowledged = true
+        sender.connectTimeout = .seconds(60)
+        sender.drainTimeout = .seconds(5)
+        let error = await #expect(throws: SendError.self) {
+            try await sender.withConnection { connection in
+                try await connection.send(packet())
+                try await connection.waitForDelivery()
+            }
+        }
+        #expect(error?.code == .packetsLost)
+    }
+
     @Test func `a peer without acknowledgements differs from one that refuses the connection`() async throws {
         let server = try await TCPServer.bind(to: anyPort)
         async let _ = server.run()

@@ -40,7 +40,11 @@ final class StreamOutlet: PacketOutlet {
         if client.firstLoss.withLock({ $0 }) != nil, !client.isConnected { client.abort() } else { client.shutdown() }
         var (report, last) = await (watching, failure)
         if let cause = report.failure, sender.acknowledged, report.lost > 0 {
-            report.failure = cause.prefixed("\(report.lost) of the packets were not acknowledged")
+            let failure = cause.prefixed("\(report.lost) of the packets were not acknowledged")
+            // The consumer may have handled packets that were written, whatever has kept the sender from asking it.
+            let hasWritten = counters.value(.packetsSent) > 0
+            report.failure =
+                hasWritten ? TransportError(.packetsLost, failure.description, cause: cause.cause) : failure
         }
         report.failure = report.failure ?? last
         report.sent = sender.acknowledged ? deliveredCount : counters.value(.packetsSent)
