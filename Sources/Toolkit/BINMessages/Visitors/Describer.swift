@@ -1,8 +1,9 @@
-package import BINWire
+public import BINWire
 
 /// Decodes a message and lists each field with its name, offset and value.
 ///
 /// If a field cannot be read, the list holds the fields before it, and ``failedField`` has its name.
+@usableFromInline
 package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     var decoder: Decoder
     private var nodes: [FieldNode]
@@ -57,6 +58,7 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.integer(field, &value)
@@ -64,12 +66,14 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         let start = start(field)
         try decoder.text(field, &value)
         add(.text, field, from: start, text: value)
     }
 
+    @usableFromInline
     package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
         let start = start(field)
         try decoder.fixedText(field, &value, size: size)
@@ -77,6 +81,7 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         let start = start(field)
         try decoder.value64(field, &value)
@@ -84,18 +89,21 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.value32(field, &value)
         add(.value32, field, from: start, value: Int64(value))
     }
 
+    @usableFromInline
     package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
         let start = start(field)
         try decoder.count(field, &value, atMost: limit)
         add(.count, field, from: start, value: Int64(value))
     }
 
+    @usableFromInline
     package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
         let start = start(field)
         try decoder.integers(field, &values, count: count)
@@ -109,6 +117,7 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         end()
     }
 
+    @usableFromInline
     package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         begin(.beginList, .endList, field.name)
         let start = offset
@@ -120,6 +129,7 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         values = TextList(extent: Text(start..<offset), count: count)
     }
 
+    @usableFromInline
     package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
@@ -156,6 +166,7 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         if field.form == .list || count == 0 { end() }
     }
 
+    @usableFromInline
     package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
@@ -170,19 +181,24 @@ package struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         end()
     }
 
+    @usableFromInline
     package mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         let start = offset
         try decoder.rest(field, &value)
         add(.bytes, field, from: start, text: value)
     }
 
+    @usableFromInline
     package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         decoder.begin(condition, on: field, text: text)
     }
 
+    @usableFromInline
     package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool { decoder.beginRemainder(&isPresent) }
 
+    @usableFromInline
     package mutating func beginGroup(_ name: StaticString) { begin(.beginGroup, .endGroup, name) }
 
+    @usableFromInline
     package mutating func endGroup() { end() }
 }

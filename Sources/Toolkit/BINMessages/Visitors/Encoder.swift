@@ -1,6 +1,7 @@
-package import BINWire
+public import BINWire
 
 /// Writes a message into a packet. `source` contains the texts of the message: a received packet, or a `TextArena`.
+@usableFromInline
 package struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
     let source: RawSpan
     var writer: PacketWriter
@@ -16,46 +17,55 @@ package struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
     package consuming func finish() -> PacketWriter { writer }
 
     @inline(__always)
+    @usableFromInline
     package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         try writer.write(value)
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         try writer.write(value, in: source)
     }
 
+    @usableFromInline
     package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
         guard value.length == UInt32(bitPattern: size) else { throw WireError(.wrongValueSize, at: writer.offset) }
         try writer.write(value, in: source)
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         try writer.writeValue(value)
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         try writer.writeValue(UInt32(bitPattern: value))
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func count(_ field: FieldLabel, _ value: inout Int32, atMost limit: Int32) throws(WireError) {
         guard value >= 0, value <= limit else { throw WireError(.countOutOfRange, at: writer.offset) }
         try writer.write(value)
     }
 
+    @usableFromInline
     package mutating func integers(_ field: FieldLabel, _ values: inout [Int32], count: Int32) throws(WireError) {
         for value in values { try writer.write(value) }
     }
 
+    @usableFromInline
     package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         guard count > 0 else { return }
         for text in try values.texts(in: source) { try writer.write(text, in: source) }
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
@@ -65,14 +75,17 @@ package struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
         for index in records.indices { try records[index].fields(&self, in: layout) }
     }
 
+    @usableFromInline
     package mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         try writer.writeRaw(try value.bytes(in: source))
     }
 
+    @usableFromInline
     package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
         condition.holds(for: text, in: source)
     }
 
     @inline(__always)
+    @usableFromInline
     package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool { isPresent }
 }

@@ -11,6 +11,7 @@ extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
 }
 
 extension Decoder {
+    @usableFromInline
     package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
@@ -35,6 +36,7 @@ extension Decoder {
 }
 
 extension Encoder {
+    @usableFromInline
     package mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError) {
