@@ -143,7 +143,8 @@ def test_a_server_that_stops_is_reported_and_found_again(cluster):
     wait("each agent has a critical finding",
          lambda: all(status(cluster, node)["state"] == "faulty" for node in NODES), 60)
     wait("the other copies are current", lambda: [node["node"] for node in get(3, "/v1/counts")["nodes"]] == [1, 2], 60)
-    assert {contact["aor"] for contact in ask(cluster, 3, "contacts")} == cluster.servers[0].users()
+    contacts = ask(cluster, 3, "contacts", status=1)  # one server is left out
+    assert {contact["aor"] for contact in contacts} == cluster.servers[0].users()
     assert [tag["node"] for tag in ask(cluster, 3, "tag") if tag["tag"] == "vip"] == [1]
     cluster.servers[2].start(seed=False)
     cluster.settle()
