@@ -284,9 +284,10 @@ def test_the_guide_uses_curl(cluster):
     cluster.start_with_agents(settings=PUBLISH)
     commands = re.findall(r"(?m)^    (curl (?:.*\\\n)*.*)", (ROOT / "Guides/api-for-programs.md").read_text())
     assert len(commands) > 2
+    environment = {**os.environ, "TOKEN": (cluster.directory / "state1/agent-5580.token").read_text().strip()}
     for command in commands:
         command = command.replace("127.0.0.1", address(1)).replace("curl ", "curl --max-time 6 --fail-with-body ")
-        done = subprocess.run(["sh", "-c", command], capture_output=True, text=True)
+        done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, env=environment)
         assert done.returncode == (28 if " -N " in command else 0) and done.stdout.strip(), (command, done)
     assert all("alice" in server.users() for server in cluster.servers)
 
