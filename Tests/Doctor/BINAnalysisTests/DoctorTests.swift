@@ -429,7 +429,7 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         cluster.nodes[3]?.lastSign = time(-100)
         func effects() -> [String] { cluster.findings(by: [.brokenLink]).map(\.effect) }
         #expect(effects() == [ObservedCluster.linkEffect], "nothing shows that node 3 runs")
-        cluster.live.servers[3] = ServerReport(at: time(60))
+        cluster.nodes[3]?.lastSign = time(60)
         #expect(effects() == [hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect])
     }
 

@@ -94,9 +94,7 @@ extension ObservedCluster {
     /// routes (GU-1).
     func forwarder(between ends: Set<Int32>) -> Int32? {
         servers.first { node in
-            let isHeard = nodes[node]?.lastSign.map { end.seconds(since: $0) < 60 } ?? false
-            let runs = live.unreached[node] == nil && (live.servers[node] != nil || isHeard)
-            guard !ends.contains(node), runs else { return false }
+            guard !ends.contains(node), live.unreached[node] == nil else { return false }
             return ends.allSatisfy {
                 live.missingLinks[NodePair($0, node)] == nil && live.missingLinks[NodePair(node, $0)] == nil
             }
