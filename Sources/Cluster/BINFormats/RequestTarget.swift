@@ -1,6 +1,6 @@
 /// The decoded path and query of an HTTP request line (RFC 9112, 3.2.1).
 ///
-/// `URLComponents` cannot do this. It decodes nothing of a query with one character that browsers leave as it is, such as `|`.
+/// `URLComponents` is not used: it leaves a whole query undecoded if it has a character such as `|`, which browsers do not escape.
 /// It also takes a value that is not UTF-8 for a missing one.
 package struct RequestTarget: Sendable {
     /// The path after percent-decoding. It begins with `/`.

@@ -9,7 +9,7 @@ package enum CalendarTime {
         style.format(Date(timeIntervalSince1970: Double(secondsSinceEpoch)))
     }
 
-    /// Returns the seconds since 1970; nil if there is no such time. The seconds of the text may be left out.
+    /// Parses a time with or without seconds, and returns it as seconds since 1970. Returns nil if it is not valid.
     static func seconds(_ text: Substring) -> Int64? {
         let halves = text.split { $0 == " " || $0 == "T" }
         guard halves.count == 2 else { return nil }

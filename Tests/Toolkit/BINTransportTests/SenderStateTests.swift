@@ -6,7 +6,7 @@ import Testing
 @testable import BINTransport
 
 @Suite struct SenderStateTests {
-    /// Plays the callers and the connection of a sender, and notes what has become of each packet.
+    /// Simulates the callers and the connection of a sender, and records whether each packet was written or lost.
     private struct Model {
         var state: SenderState
         var waiting: Set<SenderState.Caller> = []

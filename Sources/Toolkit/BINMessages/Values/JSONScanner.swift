@@ -38,7 +38,7 @@ package struct JSONScanner: ~Escapable {
         while isAllowed, let byte = next, byte == 0x20 || (0x09...0x0D).contains(byte) { position += 1 }
     }
 
-    /// Skips a value of any type. Returns false if there is no value, or if it does not end.
+    /// Skips the next JSON value. Returns false if that value is missing or incomplete.
     @_lifetime(self: copy self)
     mutating func skipValue() -> Bool {
         skipSpaces()

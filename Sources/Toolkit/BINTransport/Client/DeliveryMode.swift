@@ -2,7 +2,7 @@
 package enum DeliveryMode: Hashable, Sendable {
     /// The queue waits for the next connection. The events report what may be lost.
     case reportingLosses
-    /// The same, but the next call of `send` also throws, and a shutdown ends at once.
+    /// The queue waits for the next connection. After a loss, the next call of `send` throws, and a shutdown ends at once.
     case failingAtLoss
     /// The queue ends with its connection, because the caller makes new packets for the next one. A peer that reads slowly
     /// does not delay a shutdown.

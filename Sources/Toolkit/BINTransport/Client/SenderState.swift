@@ -23,7 +23,7 @@ struct SenderState: Sendable {
     }
 
     private enum Writer {
-        /// There is no connection.
+        /// The client is not connected, so a new packet wakes nobody.
         case absent
         /// The connection waits for the next packet.
         case asleep

@@ -41,7 +41,7 @@ final class StreamOutlet: PacketOutlet {
         var (report, last) = await (watching, failure)
         if let cause = report.failure, sender.acknowledged, report.lost > 0 {
             let failure = cause.prefixed("\(report.lost) of the packets were not acknowledged")
-            // The consumer may have handled packets that were written, whatever has kept the sender from asking it.
+            // The consumer may have handled the written packets, even though no acknowledgement has arrived.
             let hasWritten = counters.value(.packetsSent) > 0
             report.failure =
                 hasWritten ? TransportError(.packetsLost, failure.description, cause: cause.cause) : failure

@@ -301,7 +301,7 @@ public final class TCPClient: Service {
     }
 
     /// Reports the end of a connection. Returns an error if it may have lost packets.
-    /// - Throws: an error if the connection was of no use to an acknowledged sender.
+    /// - Throws: an error if an acknowledged sender got no acknowledgement on this connection.
     private func noteEnd(_ closing: CloseReasonBox) throws(TransportError) -> TransportError? {
         if configuration.acknowledged, !closing.wasAcknowledged.load(ordering: .relaxed), closing.value != .tls {
             throw TransportError(.acknowledgementsUnsupported, closing.value.lackOfAcknowledgements)
@@ -328,7 +328,7 @@ public final class TCPClient: Service {
 }
 
 extension CloseReason {
-    /// Why a connection that has ended for this reason has brought no acknowledgement.
+    /// The error to report if a connection ends for this reason before its first acknowledgement.
     fileprivate var lackOfAcknowledgements: String {
         switch self {
         case .writeTimeout, .shutdown:
