@@ -110,6 +110,10 @@ class Specimens(OnBench):
         self.bench.run("convert --schema rating-schema.json rating.jsonl --raw bytes")
         self.expect("rating.jsonl", (self.folder / "bytes").read_bytes().hex())
 
+    def test_schema_with_decimals_and_durations(self):
+        self.bench.run("convert --schema order-schema.json order.jsonl --raw bytes")
+        self.expect("order.jsonl", (self.folder / "bytes").read_bytes().hex())
+
     def stand_in(self, *address):
         """Takes the address of a node. Returns a function that tells whether somebody has called it."""
         udp = self.bench.enter_context(socket.socket(type=socket.SOCK_DGRAM))

@@ -41,7 +41,7 @@ package struct PacketFilter: Sendable {
         let number: Int64?
         /// The clock, if the value is a time of day.
         var clock: WallClock?
-        /// The alternatives as floating-point numbers, dates or UUIDs, for each such form that a field of this name has.
+        /// The alternatives as numbers, dates or UUIDs, for each such form that a field of this name has.
         var values: [FieldForm: [FormValue]] = [:]
 
         /// The same term, but with normalised values (``PacketFilter/normalised(_:)``).
@@ -233,7 +233,7 @@ package struct PacketFilter: Sendable {
             for form in keys.forms[key] ?? [] {
                 values[form] = alternatives.compactMap { FormValue(typed: $0, as: form) }
             }
-            let isOrdered = number != nil || key != "time" && values.values.joined().contains { $0.number != nil }
+            let isOrdered = number != nil || key != "time" && values.values.joined().contains(where: \.isOrdered)
             if !isOrdered, key == "time" || isOrdering {
                 throw SyntaxError(
                     description:
@@ -357,9 +357,8 @@ package struct PacketFilter: Sendable {
             return matches(term, node, bytes) || description.caseName(of: node).map { matches(term, text: $0) } == true
         }
         let given = term.values[node.form] ?? []
-        func compares(_ isTrue: (Double, Double) -> Bool) -> Bool {
-            guard let number = value.number else { return false }
-            return given.contains { $0.number.map { isTrue(number, $0) } == true }
+        func compares(_ isTrue: (Int, Int) -> Bool) -> Bool {
+            given.contains { value.compare(with: $0).map { isTrue($0, 0) } == true }
         }
         switch term.comparison {
         case .less: return compares(<)
@@ -368,7 +367,8 @@ package struct PacketFilter: Sendable {
         case .atMost: return compares(<=)
         case .equal, .same, .notEqual:
             // A date without a fraction stands for its whole second.
-            if compares({ $0 == $1 || node.form == .date && $0.rounded(.down) == $1 }) { return true }
+            let isInSecond = node.form == .date && given.contains { $0.number == value.number?.rounded(.down) }
+            if compares(==) || isInSecond { return true }
         case .contains: break
         }
         let text = value.text()

@@ -55,6 +55,13 @@
         }
     }
 
+    /// All bytes so far, also those of an unfinished packet.
+    @inlinable
+    package var written: RawSpan {
+        @_lifetime(borrow self)
+        borrowing get { unsafe _overrideLifetime(RawSpan(_unsafeStart: base, byteCount: count), borrowing: self) }
+    }
+
     public func copyBytes() -> [UInt8] { bytes.array }
 
     @inlinable

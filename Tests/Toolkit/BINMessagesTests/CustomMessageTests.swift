@@ -83,8 +83,10 @@ import Testing
     }
 
     @Test func `a message that is too long is refused`() {
-        let error = #expect(throws: WireError.self) { try First(name: String(repeating: "a", count: 70_000)).packet() }
-        #expect(error?.code == .packetFull)
+        let error = #expect(throws: MessageTooLong.self) {
+            try First(name: String(repeating: "a", count: 70_000)).packet()
+        }
+        #expect(error?.field == "name")
     }
 
     @Test func `declarations that cannot work are errors`() {

@@ -15,6 +15,8 @@ private struct Single<Value: Sendable>: CustomMessage {
 
 private enum Plan: Int32 { case prepaid, postpaid }
 
+private enum Edit: Codable, Equatable { case put(String), clear }
+
 private struct OldBand: CustomFields, Equatable {
     static let canGrow = true
     var hour: Int32 = 0
@@ -111,6 +113,9 @@ private struct NewBand: CustomFields, Equatable {
         try next(Float(-1.5))
         try next(Date(timeIntervalSince1970: 978_307_201.5))
         try next(try #require(UUID(uuidString: "00112233-4455-6677-8899-aabbccddeeff")))
+        try next(try #require(Decimal(string: "-0.25")))
+        try next(Duration.milliseconds(1500))
+        try next(Edit.put("a"))
         try next(Plan.postpaid)
         try next(String?.none)
         try next(String?.some("a"))
@@ -172,6 +177,26 @@ private struct NewBand: CustomFields, Equatable {
         #expect(reason(NewBand.self, "09000000 01000000 08000000") == "countOutOfRange")
         #expect(reason(NewBand.self, "04000000 01000000 08000000") == "integerPastEnd")
         #expect(reason(NewBand.self, "0a000000 01000000 08000000 0000") == "trailingBytes")
+    }
+
+    @Test func `decimals and durations are exact, or refused`() throws {
+        let texts = ["0", "-1", "0.00001", "123456789012345678901234567890.12345678", "1e127", "1e-128"]
+        let decimals = texts.compactMap { Decimal(string: $0) } + [.greatestFiniteMagnitude, .leastFiniteMagnitude]
+        #expect(try Single(packet: Single(values: decimals).packet())?.values == decimals)
+        #expect(try Single<Decimal>(packet: Single(values: [Decimal.nan]).packet())?.values.first?.isNaN == true)
+        let durations: [Duration] = [.zero, .seconds(Int64.max), .seconds(Int64.min), Duration(attoseconds: -1)]
+        #expect(try Single(packet: Single(values: durations).packet())?.values == durations)
+        for text in ["", "-", "1.", ".5", "1,5", "1e3", " 1", String(repeating: "7", count: 40)] {
+            #expect(throws: DecodingFailure.self) { try Single<Decimal>(packet: Single(values: [text]).packet()) }
+        }
+        for text in ["NaN", "0.0000000000000000001", "9223372036854775808"] {
+            #expect(throws: DecodingFailure.self) { try Single<Duration>(packet: Single(values: [text]).packet()) }
+        }
+    }
+
+    @Test func `a set is a sorted list without equal elements`() throws {
+        #expect(try Single(values: [Set(["c", "a", "b"])]).packet() == Single(values: [["a", "b", "c"]]).packet())
+        #expect(throws: DecodingFailure.self) { try Single<Set<Int>>(packet: Single(values: [[1, 1]]).packet()) }
     }
 
     @Test func `a conversion can refuse in both directions`() {

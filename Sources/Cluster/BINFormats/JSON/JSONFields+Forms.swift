@@ -18,7 +18,7 @@ extension JSONFields: FormSource {
         }
     }
 
-    package func bytes(_ field: FieldLabel) -> [UInt8]? { content(field, size: 16) }
+    package func bytes(_ field: FieldLabel) -> [UInt8]? { content(field, size: field.form == .uuid ? 16 : nil) }
 
     package func records(_ field: FieldLabel) -> [any FieldSource]? {
         let name = field.name.description
@@ -39,19 +39,22 @@ extension JSONFields: FormSource {
         }
     }
 
-    /// Returns the content of the string that carries a floating-point number, a date or a UUID.
-    private func content(_ field: FieldLabel, size: Int) -> [UInt8]? {
+    /// Returns the content of the string that carries a number, a date or a UUID.
+    /// - Parameter size: nil for any.
+    private func content(_ field: FieldLabel, size: Int?) -> [UInt8]? {
         let expected: StaticString =
             switch field.form {
             case .date: #"seconds since 1970 (not milliseconds), or a time such as "2026-11-22 12:01:56Z""#
             case .uuid: "a UUID of 32 hexadecimal digits"
+            case .decimal: #"a decimal number of up to 38 digits, such as "0.0125""#
+            case .duration: #"a number of seconds with up to 18 decimals, such as "1.5""#
             default: #"a number in its range, "NaN", "Infinity" or "-Infinity""#
             }
         let value = value(field.name.description, expected)
         switch value {
         case .number(let text)?: return FormValue(text, as: field.form)?.bytes
         case .string(let text)?: return FormValue(typed: text, as: field.form)?.bytes
-        default: return value?.bytes.flatMap { $0.count == size ? $0 : nil }
+        default: return value?.bytes.flatMap { $0.count == size ?? $0.count ? $0 : nil }
         }
     }
 }

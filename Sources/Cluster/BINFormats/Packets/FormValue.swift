@@ -2,13 +2,15 @@ package import BINCapture
 package import BINMessages
 import BINWire
 
-/// The value of a field that a schema declares as a floating-point number, a date or a UUID.
+/// The value of a field that a schema declares as a floating-point or decimal number, a duration, a date or a UUID.
 package enum FormValue {
     case double(Double)
     case float(Float)
     /// The seconds since 2001.
     case date(Double)
     case uuid([UInt8])
+    /// The text of a decimal or a duration. It may be invalid.
+    case exact([UInt8], FieldForm)
 
     /// The seconds from 1970 to 2001.
     private static let epoch: Int64 = 978_307_200
@@ -21,6 +23,7 @@ package enum FormValue {
         case .float: self = .float(Float(bitPattern: UInt32(truncatingIfNeeded: bits)))
         case .date: self = .date(Double(bitPattern: bits))
         case .uuid: self = .uuid((try? node.text.bytes(in: bytes).array) ?? [])
+        case .decimal, .duration: self = .exact((try? node.text.bytes(in: bytes).array) ?? [], node.form)
         default: return nil
         }
     }
@@ -51,6 +54,13 @@ package enum FormValue {
         case .uuid:
             guard let bytes = [UInt8](hexadecimal: text.filter { $0 != "-" }), bytes.count == 16 else { return nil }
             self = .uuid(bytes)
+        case .decimal where text == "NaN": self = .exact(Array(text.utf8), form)
+        case .decimal, .duration:
+            guard let number = ExactNumber(typed: text), form == .decimal ? number.fitsDecimal : number.duration != nil
+            else { return nil }
+            // A text that needs no change keeps its bytes.
+            let isPlain = text.withBytes { ExactNumber($0) != nil }
+            self = .exact(Array((isPlain ? text : number.text).utf8), form)
         default: return nil
         }
     }
@@ -71,16 +81,32 @@ package enum FormValue {
         switch self {
         case .double(let number), .date(let number): [UInt8](littleEndian: number.bitPattern)
         case .float(let number): [UInt8](littleEndian: number.bitPattern)
-        case .uuid(let bytes): bytes
+        case .uuid(let bytes), .exact(let bytes, _): bytes
         }
     }
 
-    /// The number by which values of one form are ordered; nil for a UUID.
+    /// Whether the value has a place in the order of its form.
+    package var isOrdered: Bool { number != nil || exactNumber != nil }
+
+    /// Returns -1, 0 or 1 if this value is below, equal to or above another one of its form; nil if they have no order.
+    package func compare(with other: FormValue) -> Int? {
+        func order<Number: Comparable>(_ left: Number?, _ right: Number?) -> Int? {
+            guard let left, let right else { return nil }
+            return left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
+        }
+        return order(exactNumber, other.exactNumber) ?? order(number, other.number)
+    }
+
+    private var exactNumber: ExactNumber? {
+        if case .exact(let bytes, _) = self { ExactNumber(bytes.span.bytes) } else { nil }
+    }
+
+    /// The value of a floating-point number or a date.
     package var number: Double? {
         switch self {
         case .double(let number), .date(let number): number
         case .float(let number): Double(number)
-        case .uuid: nil
+        case .uuid, .exact: nil
         }
     }
 
@@ -95,6 +121,7 @@ package enum FormValue {
                 return "\(seconds + Double(Self.epoch))"
             }
             return clock.text(secondsSinceEpoch: whole, fraction: fraction)
+        case .exact(let bytes, _): return String(printing: bytes.span.bytes, limit: FieldText.longestText)
         case .uuid(let bytes):
             return [0..<4, 4..<6, 6..<8, 8..<10, 10..<16].map {
                 Array(bytes.prefix($0.upperBound).dropFirst($0.lowerBound)).hexadecimal
@@ -109,6 +136,7 @@ package enum FormValue {
         let form: FieldForm
         switch self {
         case .uuid: return .string(text())
+        case .exact(_, let own): form = own
         case .double: form = .double
         case .float: form = .float
         case .date(let seconds) where seconds.isFinite:

@@ -67,12 +67,12 @@ package enum SchemaFile {
     private enum FieldType: CaseIterable {
         case integer, text, fixedText, value64, value32, count, integers, texts, records, rest, condition, remainder,
             group
-        case double, float, date, uuid, optional, list, dictionary, growing
+        case double, float, date, uuid, decimal, duration, optional, list, dictionary, growing
 
         /// The types that an element, a key or a value can have. The others depend on the fields around them.
         static let standalone: [FieldType] = [
-            .integer, .text, .fixedText, .value64, .value32, .group, .double, .float, .date, .uuid, .optional, .list,
-            .dictionary, .growing,
+            .integer, .text, .fixedText, .value64, .value32, .group, .double, .float, .date, .uuid, .decimal,
+            .duration, .optional, .list, .dictionary, .growing,
         ]
 
         var members: [String] {
@@ -80,7 +80,7 @@ package enum SchemaFile {
             return switch self {
             case .integer, .value64, .value32: common + ["cases"]
             case .text, .rest: common
-            case .double, .float, .date, .uuid: ["type", "name", "note"]
+            case .double, .float, .date, .uuid, .decimal, .duration: ["type", "name", "note"]
             case .optional, .list: ["type", "name", "note", "element"]
             case .dictionary: ["type", "name", "note", "key", "value"]
             case .growing: ["type", "name", "note", "fields"]
@@ -148,6 +148,8 @@ package enum SchemaFile {
         case .float: return FieldDeclaration(name: name, form: .float, note: note)
         case .date: return FieldDeclaration(name: name, form: .date, note: note)
         case .uuid: return FieldDeclaration(name: name, form: .uuid, note: note)
+        case .decimal: return FieldDeclaration(name: name, form: .decimal, note: note)
+        case .duration: return FieldDeclaration(name: name, form: .duration, note: note)
         case .optional: return try container(.optional, "element")
         case .list: return try container(.list, "element")
         case .dictionary: return try container(.dictionary, "key", "value")

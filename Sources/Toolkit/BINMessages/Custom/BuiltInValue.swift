@@ -1,25 +1,26 @@
 /// A type of the standard library or of Foundation that has an encoding (Spec/extensions/messages.md).
 @usableFromInline
 protocol BuiltInValue {
-    /// Whether the type of the elements has an encoding, too.
-    static var hasEncoding: Bool { get }
+    /// Whether a program's own ``FieldConvertible`` for this type decides the encoding.
+    static var yieldsToConversion: Bool { get }
 
-    /// Writes `value`, or reads or lists a value if it is nil. Returns the value that was read; otherwise nil.
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self?
+    /// An empty value.
+    static var blank: Self { get }
+
+    /// Writes, reads or lists the value.
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder)
 }
 
 extension BuiltInValue {
-    @inlinable
-    static var hasEncoding: Bool { true }
+    @inlinable static var yieldsToConversion: Bool { false }
 }
 
 // MARK: Numbers and texts
 
 extension BuiltInValue where Self: FixedWidthInteger {
-    @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        coder.code(value ?? 0) { $0.field(name, &$1) }
-    }
+    @inlinable static var blank: Self { 0 }
+
+    @inlinable mutating func code(_ name: StaticString, _ coder: inout FieldCoder) { coder.field(name, &self) }
 }
 
 extension Int: BuiltInValue {}
@@ -34,116 +35,152 @@ extension UInt32: BuiltInValue {}
 extension UInt64: BuiltInValue {}
 
 extension Bool: BuiltInValue {
-    @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        coder.code(value ?? false) { $0.field(name, &$1) }
-    }
+    @inlinable static var blank: Self { false }
+
+    @inlinable mutating func code(_ name: StaticString, _ coder: inout FieldCoder) { coder.field(name, &self) }
 }
 
 extension Double: BuiltInValue {
-    @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        coder.code(value ?? 0) { $0.field(name, &$1) }
-    }
+    @inlinable static var blank: Self { 0 }
+
+    @inlinable mutating func code(_ name: StaticString, _ coder: inout FieldCoder) { coder.field(name, &self) }
 }
 
 extension Float: BuiltInValue {
-    @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        coder.code(value ?? 0) { $0.field(name, &$1) }
-    }
+    @inlinable static var blank: Self { 0 }
+
+    @inlinable mutating func code(_ name: StaticString, _ coder: inout FieldCoder) { coder.field(name, &self) }
 }
 
 extension String: BuiltInValue {
-    @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        coder.code(value ?? "") { $0.field(name, &$1) }
+    @inlinable static var blank: Self { "" }
+
+    @inlinable mutating func code(_ name: StaticString, _ coder: inout FieldCoder) { coder.field(name, &self) }
+}
+
+extension Duration: BuiltInValue {
+    @inlinable static var yieldsToConversion: Bool { true }
+    @inlinable static var blank: Self { .zero }
+
+    @usableFromInline
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder) {
+        coder.code(name, &self, .duration, text: { ExactNumber($0).withText($1) }) { ExactNumber($0)?.duration }
     }
 }
 
 // MARK: Containers
 
 extension Optional: BuiltInValue {
-    @inlinable
-    static var hasEncoding: Bool { FieldCoder.hasEncoding(Wrapped.self) }
+    @inlinable static var blank: Self { .none }
 
     @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        if case .some(let optional) = value {
-            var isPresent = optional != nil
-            coder.field(name, &isPresent)
-            if isPresent { _ = coder.code(name, as: Wrapped.self, optional) }
-            return .none
-        }
-        if coder.isListing {
-            _ = coder.code(name, as: Wrapped.self, .none)
-            coder.declareContainer(name, .optional)
-            return .none
-        }
-        var isPresent = false
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder) {
+        guard !coder.isListing else { return coder.list(name, .optional, of: Wrapped.self) }
+        var isPresent = if case .some = self { true } else { false }
         coder.field(name, &isPresent)
-        let wrapped: Wrapped? = isPresent ? coder.code(name, as: Wrapped.self, .none) : .none
-        return coder.isReading ? .some(wrapped) : .none
+        if coder.isWriting, case .some(let value) = self { coder.put(name, value) }
+        guard coder.isReading else { return }
+        do { self = isPresent ? .some(try coder.take(name, Wrapped.self)) : .none } catch {}
     }
 }
 
 extension Array: BuiltInValue {
-    @inlinable
-    static var hasEncoding: Bool { FieldCoder.hasEncoding(Element.self) }
+    @inlinable static var blank: Self { [] }
 
     @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
+    @specialized(where Element == String)
+    @specialized(where Element == Int)
+    @specialized(where Element == Double)
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder) {
         if Element.self == UInt8.self {
-            let bytes = coder.code(_identityCast(value ?? [], to: [UInt8].self)) { $0.field(name, &$1) }
-            return _identityCast(bytes, to: Self?.self)
+            var bytes = _identityCast(self, to: [UInt8].self)
+            coder.field(name, &bytes)
+            self = _identityCast(bytes, to: Self.self)
+            return
         }
-        guard let count = coder.beginList(name, count: value?.count ?? 0) else {
-            for element in value ?? [] { _ = coder.code(name, as: Element.self, .some(element)) }
-            return nil
+        guard !coder.isListing else { return coder.list(name, .list, of: Element.self) }
+        guard let count = coder.beginList(name, count: count) else {
+            for index in 0..<count where coder.isWriting { coder.put(name, self[index]) }
+            return
         }
-        var elements = Self()
-        elements.reserveCapacity(count)
-        while elements.count < count, let element = coder.code(name, as: Element.self, .none) {
-            elements.append(element)
-        }
-        if coder.isListing { coder.declareContainer(name, .list) }
-        return coder.isReading ? elements : nil
+        self = []
+        reserveCapacity(count)
+        do { for _ in 0..<count { append(try coder.take(name, Element.self)) } } catch {}
     }
 }
 
 extension Dictionary: BuiltInValue {
-    @inlinable
-    static var hasEncoding: Bool { FieldCoder.hasEncoding(Key.self) && FieldCoder.hasEncoding(Value.self) }
+    @inlinable static var blank: Self { [:] }
 
     @inlinable
-    static func code(_ name: StaticString, _ value: Self?, _ coder: inout FieldCoder) -> Self? {
-        guard let count = coder.beginList(name, count: value?.count ?? 0) else {
-            value?.write(name, &coder)
-            return nil
+    @specialized(where Key == String, Value == String)
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder) {
+        guard !coder.isListing else {
+            coder.list(name, Key.self)
+            return coder.list(name, .dictionary, of: Value.self)
         }
-        var entries = Self(minimumCapacity: count)
-        for _ in 0..<count {
-            let start = coder.position
-            let (key, value) = (coder.code(name, as: Key.self, .none), coder.code(name, as: Value.self, .none))
-            guard let key, let value else { break }
-            if entries.updateValue(value, forKey: key) != nil {
-                coder.refuse(name, at: start, "the dictionary has a key twice")
+        guard let count = coder.beginList(name, count: count) else {
+            return coder.writeSorted(self) { coder, entry in
+                coder.put(name, entry.key)
+                coder.put(name, entry.value)
             }
         }
-        if coder.isListing { coder.declareContainer(name, .dictionary) }
-        return coder.isReading ? entries : nil
+        self = Self(minimumCapacity: count)
+        do {
+            for _ in 0..<count {
+                let start = coder.position
+                let key = try coder.take(name, Key.self)
+                let isRepeated = updateValue(try coder.take(name, Value.self), forKey: key) != nil
+                if isRepeated { coder.refuse(name, at: start, "the dictionary has a key twice") }
+            }
+        } catch {}
+    }
+}
+
+extension Set: BuiltInValue {
+    @inlinable static var yieldsToConversion: Bool { true }
+    @inlinable static var blank: Self { [] }
+
+    @usableFromInline
+    @specialized(where Element == String)
+    @specialized(where Element == Int)
+    mutating func code(_ name: StaticString, _ coder: inout FieldCoder) {
+        guard !coder.isListing else { return coder.list(name, .list, of: Element.self) }
+        guard let count = coder.beginList(name, count: count) else {
+            return coder.writeSorted(self) { $0.put(name, $1) }
+        }
+        self = Self(minimumCapacity: count)
+        do {
+            for _ in 0..<count {
+                let start = coder.position
+                let isNew = insert(try coder.take(name, Element.self)).inserted
+                if !isNew { coder.refuse(name, at: start, "the set has an element twice") }
+            }
+        } catch {}
+    }
+}
+
+extension FieldCoder {
+    /// Lists an element or a value, and then the container around it.
+    @usableFromInline
+    mutating func list<Part>(_ name: StaticString, _ container: FieldForm, of _: Part.Type) {
+        list(name, Part.self)
+        if isListing { declareContainer(name, container) }
     }
 
+    /// Writes the elements in the order of their bytes, so that equal collections give equal packets (UM-4).
     @inlinable
-    func write(_ name: StaticString, _ coder: inout FieldCoder) {
+    mutating func writeSorted<Elements: Collection>(
+        _ elements: Elements, _ write: (inout FieldCoder, Elements.Element) -> Void
+    ) {
+        let isSorted = elements.count < 2
         var places: [Range<Int>] = []
-        if count > 1 { places.reserveCapacity(count) }
-        for (key, value) in self {
-            let start = coder.position
-            _ = coder.code(name, as: Key.self, .some(key))
-            _ = coder.code(name, as: Value.self, .some(value))
-            if count > 1 { places.append(start..<coder.position) }
+        if !isSorted { places.reserveCapacity(elements.count) }
+        for element in elements where isWriting {
+            let start = position
+            write(&self, element)
+            if !isSorted { places.append(start..<position) }
         }
-        coder.sortWritten(&places)
+        sortWritten(&places)
     }
 }

@@ -1,12 +1,19 @@
 public import BINWire
+import Synchronization
 
 /// A struct inside a ``CustomMessage``: a group of fields, or an element of a list.
+///
+/// A `Codable` type needs neither ``init()`` nor ``fields(_:)``.
 public protocol CustomFields: Sendable {
+    /// The result of ``fields(_:)``, which tells a declaration of your own from the default one. Do not name it.
+    associatedtype Declaration = Void
+
     /// Creates a value with the defaults of all fields.
     init()
 
     /// Passes each field to `coder`, in wire order. The calls must not depend on the values.
-    mutating func fields(_ coder: inout FieldCoder)
+    @discardableResult
+    mutating func fields(_ coder: inout FieldCoder) -> Declaration
 
     /// Whether later versions may add fields to this struct, after ``FieldCoder/since(version:)``. The default is false.
     ///
@@ -17,26 +24,49 @@ public protocol CustomFields: Sendable {
 
 extension CustomFields {
     public static var canGrow: Bool { false }
+
+    @inlinable
+    mutating func declareFields(_ coder: inout FieldCoder) {
+        fields(&coder)
+        if coder.isListing, Declaration.self != CodableFields.self { coder.checkProperties(of: self) }
+    }
+
+    @inlinable
+    func putFields(_ coder: inout FieldCoder) {
+        var copy = self
+        copy.fields(&coder)
+    }
+
+    /// Reads or lists the fields. After an error, the result is incomplete.
+    @inlinable
+    static func takeFields(_ coder: inout FieldCoder) throws(CodingStopped) -> Self {
+        guard Declaration.self != CodableFields.self else { return try coder.takeFields(ofCodable: Self.self) }
+        var value = Self()
+        value.declareFields(&coder)
+        return value
+    }
+}
+
+/// Reveals the type of a message's `packetType`. Swift would take one of another type than `Int` for an unrelated property.
+public protocol _DeclaresPacketType {
+    associatedtype _PacketType = Int
+
+    static var packetType: _PacketType { get }
 }
 
 /// A message of your own capability. One declaration gives its encoder, its decoder and its ``Schema``.
 ///
 /// ```swift
-/// struct Tariff: CustomMessage {
+/// struct Tariff: Codable, CustomMessage {
 ///     static let capability = "acme-tariff"
-///     var prefix = ""
-///     var cents = 0
-///
-///     mutating func fields(_ coder: inout FieldCoder) {
-///         coder.field("prefix", &prefix)
-///         coder.field("cents", &cents)
-///     }
+///     var prefix: String
+///     var cents: Int
 /// }
 ///
 /// let bytes = try Tariff(prefix: "49", cents: 3).packet()
 /// if let tariff = try Tariff(packet: bytes) { print(tariff.cents) }
 /// ```
-public protocol CustomMessage: CustomFields {
+public protocol CustomMessage: CustomFields, _DeclaresPacketType {
     /// The name in the header of each packet. Several messages can share it.
     static var capability: String { get }
     /// The number of the message within its capability. The default is 1.
@@ -51,28 +81,28 @@ extension CustomMessage {
 
     /// Returns a packet with all fields, in the latest version.
     /// - Parameter routing: the trailer. Receivers outside a cluster need not look at it.
-    /// - Throws: ``BINWire/WireError`` if the packet would exceed 65,515 bytes, ``ConversionFailure``, or ``SchemaError``
+    /// - Throws: ``MessageTooLong`` if the packet would exceed 65,515 bytes, ``ConversionFailure``, or ``SchemaError``
     ///   for a wrong declaration.
+    @inlinable
     public func packet(routing: Routing = Routing(cluster: 1, source: 1, destination: 2)) throws -> [UInt8] {
         try packet(trailer: routing)
     }
 
+    @inlinable
     package func packet(trailer: Routing?) throws -> [UInt8] {
-        // Most packets are short, and a small buffer is much cheaper than the largest one.
-        do { return try packet(trailer, upTo: 992) } catch is WireError {
-            return try packet(trailer, upTo: Framing.maximumLengthSince4_0)
-        }
+        var coder = try Self.beginPacket()
+        putFields(&coder)
+        let packet = coder.finishPacket(routing: trailer)
+        try coder.check(Self.self)
+        return packet
     }
 
-    private func packet(_ trailer: Routing?, upTo length: Int) throws -> [UInt8] {
-        var writer = PacketWriter(maximumLength: length)
-        try writer.begin(capability: Self.capability, type: Self.wireType)
-        var message = self
-        var coder = FieldCoder(writer: writer)
-        message.fields(&coder)
-        coder.finishFields()
-        if let fault = coder.fault { throw fault.error(in: Self.self) }
-        return try coder.finishPacket(routing: trailer)
+    @usableFromInline
+    static func beginPacket() throws -> FieldCoder {
+        try checkDeclaration()
+        var writer = PacketWriter(maximumLength: Framing.maximumLengthSince4_0)
+        try writer.begin(capability: capability, type: wireType)
+        return FieldCoder(writer: writer)
     }
 
     /// Decodes a packet. Returns nil if the packet has another capability or type.
@@ -81,16 +111,16 @@ extension CustomMessage {
     /// unless the declaration ends with ``FieldCoder/keepLaterFields(in:)``.
     /// - Throws: ``DecodingFailure`` with the field that is damaged, ``ConversionFailure``, or ``SchemaError`` for a wrong
     ///   declaration.
+    @inlinable
     public init?(packet: [UInt8]) throws {
         guard let (body, version) = try Self.body(of: packet) else { return nil }
-        self.init()
-        var coder = FieldCoder(packet: packet, body: body, version: version)
-        fields(&coder)
-        coder.finishFields()
-        if let fault = coder.fault { throw fault.error(in: Self.self) }
+        var coder = FieldCoder(packet: packet)
+        self = try coder.read(Self.self, in: body, version: version)
     }
 
-    private static func body(of packet: [UInt8]) throws(DecodingFailure) -> (Range<Int>, version: Int16)? {
+    @usableFromInline
+    static func body(of packet: [UInt8]) throws -> (Range<Int>, version: Int16)? {
+        try checkDeclaration()
         let bytes = unsafe packet.span.bytes
         do throws(WireError) {
             let header = try PacketHeader(datagram: bytes, framing: .v2_3)
@@ -103,12 +133,24 @@ extension CustomMessage {
         }
     }
 
-    static var wireType: Int32 {
-        get throws(SchemaError) {
-            guard let type = Int32(exactly: packetType) else {
-                throw SchemaError("packetType must fit into 32 bits", in: messageName)
-            }
-            return type
+    package static var wireType: Int32 { Int32(truncatingIfNeeded: packetType) }
+
+    /// Throws the first mistake of the declaration. A type without one is checked only once.
+    package static func checkDeclaration() throws {
+        let facts = TypeFacts.of(Self.self)
+        guard !facts.isSound.load(ordering: .relaxed) else { return }
+        if let mistake { throw mistake.error(in: Self.self) }
+        facts.isSound.store(true, ordering: .relaxed)
+    }
+
+    private static var mistake: CodingFault? {
+        guard _PacketType.self == Int.self else {
+            return .declaration("packetType must be an Int, but has the type \(_PacketType.self)")
         }
+        guard Int32(exactly: packetType as Int) != nil else { return .declaration("packetType must fit into 32 bits") }
+        let fault = FieldCoder(listing: Self.self, version: .max).fault
+        // A type that contains itself has no schema, but its shallow values can be sent.
+        if case .tooDeep = fault { return nil }
+        return fault
     }
 }

@@ -1,113 +1,187 @@
-// Enums and structs of users need no further conformance inside arrays, optionals and dictionaries. The encoding of an
-// element is therefore found by casts of its type. The functions are inlinable, so that the compiler can resolve the casts.
+// Code that is not specialised looks up each generic type that it mentions, such as `Value?`, which costs more than coding a field.
+// `Codable` calls such code, so these functions throw instead of returning nil. They are inlinable for all other callers.
+
+/// Ends the reading of a value that has none: after an error, for a field that is newer than the packet, and while listing.
+@usableFromInline @frozen
+struct CodingStopped: Error {
+    @inlinable init() {}
+}
 
 extension FieldCoder {
     /// Declares an optional value of any type that a field can have.
     @inlinable
-    public mutating func field<Wrapped>(_ name: StaticString, _ value: inout Wrapped?) { container(name, &value) }
+    public mutating func field<Wrapped>(_ name: StaticString, _ value: inout Wrapped?) { value.code(name, &self) }
 
     /// Declares a list of any type that a field can have, including other lists.
     @inlinable @_disfavoredOverload
-    public mutating func field<Element>(_ name: StaticString, _ values: inout [Element]) { container(name, &values) }
+    public mutating func field<Element>(_ name: StaticString, _ values: inout [Element]) { values.code(name, &self) }
 
     /// Declares a dictionary of any types that a field can have. Equal dictionaries give the same bytes.
     @inlinable
     public mutating func field<Key, Value>(_ name: StaticString, _ values: inout [Key: Value]) {
-        container(name, &values)
+        values.code(name, &self)
     }
 
     /// Declares an enum, which is sent as its raw value. The decoder refuses a raw value that has no case.
     @inlinable @_disfavoredOverload
     public mutating func field<Value: RawRepresentable>(_ name: StaticString, _ value: inout Value) {
-        if let new = code(name, raw: isWriting ? .some(value) : .none) { value = new }
+        if isWriting { return put(name, representedBy: value.rawValue) }
+        do { value = try take(name, raw: Value.self) } catch {}
     }
 
     /// Declares a value of your own type, which is sent as its ``FieldConvertible/FieldValue``.
     @inlinable
     public mutating func field<Value: FieldConvertible>(_ name: StaticString, _ value: inout Value) {
-        if let new = code(name, converted: isWriting ? .some(value) : .none) { value = new }
+        if isWriting { return put(name, converted: value) }
+        do { value = try take(name, converted: Value.self) } catch {}
     }
 
-    @inlinable
-    mutating func container<Value: BuiltInValue>(_ name: StaticString, _ value: inout Value) {
-        // An empty container would hide the mistake until it has an element.
-        guard Value.hasEncoding else { return refuse(name, type: Value.self) }
-        if let new = Value.code(name, isWriting ? .some(value) : .none, &self) { value = new }
+    /// Declares a `Decimal`, a `Duration`, a `URL`, a `Set`, or a `Codable` struct or enum.
+    ///
+    /// For any other type, the first use of the message throws a ``SchemaError`` with the name of the field.
+    @inlinable @_disfavoredOverload
+    public mutating func field<Value>(_ name: StaticString, _ value: inout Value) {
+        if isWriting { return put(name, value) }
+        do { value = try take(name, Value.self) } catch {}
     }
 
-    @inlinable
-    static func hasEncoding<Value>(_: Value.Type) -> Bool {
-        if let type = Value.self as? any BuiltInValue.Type { return type.hasEncoding }
-        return Value.self is any CustomFields.Type || Value.self is any FieldConvertible.Type
-            || Value.self is any RawRepresentable.Type
-    }
+    // MARK: Writing
 
-    /// Writes `value`, or reads or lists a value if it is nil. Returns the value that was read; otherwise nil.
-    @inlinable
-    mutating func code<Value>(_ name: StaticString, as _: Value.Type, _ value: Value?) -> Value? {
-        func builtIn<Same: BuiltInValue>(_: Same.Type) -> Value? {
-            _identityCast(Same.code(name, _identityCast(value, to: Same?.self), &self), to: Value?.self)
-        }
-        func structure<Same: CustomFields>(_: Same.Type) -> Value? {
-            let new = code(_identityCast(value, to: Same?.self) ?? Same()) { $0.field(name, &$1) }
-            return _identityCast(new, to: Value?.self)
-        }
-        func converted<Same: FieldConvertible>(_: Same.Type) -> Value? {
-            _identityCast(code(name, converted: _identityCast(value, to: Same?.self)), to: Value?.self)
-        }
-        func raw<Same: RawRepresentable>(_: Same.Type) -> Value? {
-            _identityCast(code(name, raw: _identityCast(value, to: Same?.self)), to: Value?.self)
-        }
-        if let type = Value.self as? any BuiltInValue.Type { return builtIn(type) }
-        if let type = Value.self as? any CustomFields.Type { return structure(type) }
-        if let type = Value.self as? any FieldConvertible.Type { return converted(type) }
-        if let type = Value.self as? any RawRepresentable.Type { return raw(type) }
-        refuse(name, type: Value.self)
-        return .none
-    }
-
-    /// Passes a copy of `value` to a function that declares it. Returns the copy if it was read; otherwise nil.
     @inlinable @inline(__always)
-    mutating func code<Value>(_ value: Value, with field: (inout FieldCoder, inout Value) -> Void) -> Value? {
+    mutating func put<Value>(_ name: StaticString, _ value: Value) {
+        if Value.self == String.self { return put(name, builtIn: _identityCast(value, to: String.self)) }
+        if Value.self == Int.self { return put(name, builtIn: _identityCast(value, to: Int.self)) }
+        if Value.self == Int32.self { return put(name, builtIn: _identityCast(value, to: Int32.self)) }
+        if Value.self == Double.self { return put(name, builtIn: _identityCast(value, to: Double.self)) }
+        put(name, routed: value)
+    }
+
+    @inlinable @inline(__always)
+    mutating func put(_ name: StaticString, builtIn value: some BuiltInValue) {
         var value = value
-        field(&self, &value)
-        return isReading ? .some(value) : .none
+        value.code(name, &self)
+    }
+
+    @usableFromInline
+    mutating func put<Value>(_ name: StaticString, routed value: Value) {
+        func builtIn<Same: BuiltInValue>(_: Same.Type) { put(name, builtIn: _identityCast(value, to: Same.self)) }
+        func structure<Same: CustomFields>(_: Same.Type) {
+            nest(name, canGrow: Same.canGrow) { _identityCast(value, to: Same.self).putFields(&$0) }
+        }
+        func converted<Same: FieldConvertible>(_: Same.Type) {
+            put(name, converted: _identityCast(value, to: Same.self))
+        }
+        func raw<Same: RawRepresentable>(_: Same.Type) {
+            put(name, representedBy: _identityCast(value, to: Same.self).rawValue)
+        }
+        func codable<Same: Codable>(_: Same.Type) { put(name, codable: _identityCast(value, to: Same.self)) }
+        switch TypeFacts.of(Value.self).route {
+        case .builtIn(let type): builtIn(type)
+        case .structure(let type): structure(type)
+        case .converted(let type): converted(type)
+        case .raw(let type): raw(type)
+        case .codable(let type): codable(type)
+        case .unsupported: refuse(name, type: Value.self)
+        }
     }
 
     @inlinable
-    mutating func code<Value: RawRepresentable>(_ name: StaticString, raw value: Value?) -> Value? {
-        let start = position
-        guard let raw = represent(name, by: Value.RawValue.self, value.map { $0.rawValue }) else {
-            if isListing { declareCases(of: Value.self) }
-            return .none
+    mutating func put(_ name: StaticString, converted value: some FieldConvertible) {
+        do { put(name, representedBy: try value.fieldValue()) } catch { refuse(name, conversion: error) }
+    }
+
+    /// Writes the value that stands for another one. That counts as a level, because a type may stand for a list of itself.
+    @inlinable
+    mutating func put(_ name: StaticString, representedBy value: some Any) {
+        guard descend() else { return }
+        put(name, value)
+        ascend()
+    }
+
+    // MARK: Reading and listing
+
+    @inlinable @inline(__always)
+    mutating func take<Value>(_ name: StaticString, _: Value.Type) throws(CodingStopped) -> Value {
+        if Value.self == String.self { return _identityCast(try take(name, builtIn: String.self), to: Value.self) }
+        if Value.self == Int.self { return _identityCast(try take(name, builtIn: Int.self), to: Value.self) }
+        if Value.self == Int32.self { return _identityCast(try take(name, builtIn: Int32.self), to: Value.self) }
+        if Value.self == Double.self { return _identityCast(try take(name, builtIn: Double.self), to: Value.self) }
+        return try take(name, routed: Value.self)
+    }
+
+    @inlinable @inline(__always)
+    mutating func take<Value: BuiltInValue>(_ name: StaticString, builtIn _: Value.Type) throws(CodingStopped) -> Value
+    {
+        var value = Value.blank
+        value.code(name, &self)
+        guard isReading else { throw CodingStopped() }
+        return value
+    }
+
+    @usableFromInline
+    mutating func take<Value>(_ name: StaticString, routed _: Value.Type) throws(CodingStopped) -> Value {
+        func builtIn<Same: BuiltInValue>(_: Same.Type) throws(CodingStopped) -> Value {
+            _identityCast(try take(name, builtIn: Same.self), to: Value.self)
         }
+        func structure<Same: CustomFields>(_: Same.Type) throws(CodingStopped) -> Value {
+            let value = try nest(name, canGrow: Same.canGrow) { coder throws(CodingStopped) in
+                try Same.takeFields(&coder)
+            }
+            return _identityCast(value, to: Value.self)
+        }
+        func converted<Same: FieldConvertible>(_: Same.Type) throws(CodingStopped) -> Value {
+            _identityCast(try take(name, converted: Same.self), to: Value.self)
+        }
+        func raw<Same: RawRepresentable>(_: Same.Type) throws(CodingStopped) -> Value {
+            _identityCast(try take(name, raw: Same.self), to: Value.self)
+        }
+        func codable<Same: Codable>(_: Same.Type) throws(CodingStopped) -> Value {
+            _identityCast(try take(name, codable: Same.self), to: Value.self)
+        }
+        switch TypeFacts.of(Value.self).route {
+        case .builtIn(let type): return try builtIn(type)
+        case .structure(let type): return try structure(type)
+        case .converted(let type): return try converted(type)
+        case .raw(let type): return try raw(type)
+        case .codable(let type): return try codable(type)
+        case .unsupported:
+            refuse(name, type: Value.self)
+            throw CodingStopped()
+        }
+    }
+
+    @inlinable
+    mutating func take<Value: RawRepresentable>(_ name: StaticString, raw _: Value.Type) throws(CodingStopped) -> Value
+    {
+        defer { if isListing { declareCases(of: Value.self) } }
+        let start = position
+        let raw = try take(name, representedBy: Value.RawValue.self)
         if let value = Value(rawValue: raw) { return value }
         refuse(name, at: start, "\(Value.self) has no case with the raw value \(raw)")
-        return .none
+        throw CodingStopped()
     }
 
     @inlinable
-    mutating func code<Value: FieldConvertible>(_ name: StaticString, converted value: Value?) -> Value? {
-        do {
-            let sent = try value.map { try $0.fieldValue() }
-            return try represent(name, by: Value.FieldValue.self, sent).map { try Value(fieldValue: $0) }
-        } catch {
+    mutating func take<Value: FieldConvertible>(_ name: StaticString, converted _: Value.Type) throws(CodingStopped)
+        -> Value
+    {
+        let sent = try take(name, representedBy: Value.FieldValue.self)
+        do { return try Value(fieldValue: sent) } catch {
             refuse(name, conversion: error)
-            return .none
+            throw CodingStopped()
         }
     }
 
-    /// Codes the value that stands for another one. That counts as a level, because a type may stand for a list of itself.
     @inlinable
-    mutating func represent<Value>(_ name: StaticString, by _: Value.Type, _ value: Value?) -> Value? {
-        guard descend() else { return .none }
+    mutating func take<Value>(_ name: StaticString, representedBy _: Value.Type) throws(CodingStopped) -> Value {
+        guard descend() else { throw CodingStopped() }
         defer { ascend() }
-        guard Self.hasEncoding(Value.self) else {
-            refuse(name, type: Value.self)
-            return .none
-        }
-        return code(name, as: Value.self, value)
+        return try take(name, Value.self)
     }
+
+    /// Lists a field of a type, without a value.
+    @usableFromInline
+    mutating func list<Value>(_ name: StaticString, _: Value.Type) { _ = try? take(name, Value.self) }
 
     /// Adds the names of an enum's cases to its declaration, if it lists them and its raw values are integers.
     @usableFromInline

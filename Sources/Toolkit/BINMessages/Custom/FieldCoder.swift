@@ -1,18 +1,21 @@
-import BINWire
+public import BINWire
 
 /// Writes, reads or lists the fields of a ``CustomMessage``.
-public struct FieldCoder: ~Copyable {
-    private enum Work {
+public struct FieldCoder: ~Copyable, Sendable {
+    @usableFromInline @frozen
+    enum Work {
         case writing, reading, listing
         /// The remaining fields are skipped: after an error, or because they are newer than the packet.
         case nothing
     }
 
     /// The versions of the message, or of the innermost struct.
-    private struct Scope {
+    fileprivate struct Scope {
         enum Kind { case message, fixed, growing }
 
         var kind = Kind.message
+        /// The index of the first declaration.
+        var first = 0
         /// The latest version that the declaration has named.
         var version: Int16 = 1
         var latestWanted = Int16.max
@@ -22,7 +25,7 @@ public struct FieldCoder: ~Copyable {
         var end: Int?
     }
 
-    private var work: Work
+    @usableFromInline var work: Work
     private var writer: PacketWriter?
     private var packet: [UInt8] = []
     private var unread = 0..<0
@@ -30,24 +33,35 @@ public struct FieldCoder: ~Copyable {
     /// The number of structs and conversions around the next field, without the message.
     private var depth = 0
     private(set) var declarations: [FieldDeclaration] = []
+    /// The properties that the structs around the next field leave out on purpose.
+    private var omitted: [(name: String, depth: Int)] = []
     private(set) var fault: CodingFault?
 
     /// The latest version that the declaration has named.
     var version: Int16 { scope.version }
-    @usableFromInline var isWriting: Bool { work == .writing }
-    @usableFromInline var isReading: Bool { work == .reading }
-    @usableFromInline var isListing: Bool { work == .listing }
+    @inlinable var isWriting: Bool { if case .writing = work { true } else { false } }
+    @inlinable var isReading: Bool { if case .reading = work { true } else { false } }
+    @inlinable var isListing: Bool { if case .listing = work { true } else { false } }
+    @usableFromInline var hasFault: Bool { if case nil = fault { false } else { true } }
 
-    init(writer: consuming PacketWriter) {
+    package init(writer: consuming PacketWriter) {
         work = .writing
         self.writer = consume writer
     }
 
-    init(packet: [UInt8], body: Range<Int>, version: Int16) {
-        (work, self.packet, unread, scope.latestWanted) = (.reading, packet, body, version)
+    /// Creates a coder that does nothing until it is told which part of the packet to read.
+    @usableFromInline
+    package init(packet: [UInt8]) {
+        work = .nothing
+        self.packet = packet
     }
 
-    init(listing version: Int16) { (work, scope.latestWanted) = (.listing, version) }
+    init<Message: CustomMessage>(listing _: Message.Type, version: Int16) {
+        work = .listing
+        scope.latestWanted = version
+        _ = try? Message.takeFields(&self)
+        finishFields()
+    }
 
     // MARK: Declaring
 
@@ -77,10 +91,30 @@ public struct FieldCoder: ~Copyable {
             guard later.knownVersion == version else {
                 return fail(.declaration("the later fields follow version \(later.knownVersion), not \(version)"))
             }
-            do { unsafe try writer?.writeRaw(later.bytes.span.bytes) } catch { fail(.writing(error)) }
+            do { unsafe try writer?.writeRaw(later.bytes.span.bytes) } catch { overflow(in: nil) }
             scope.forwarded = later.version
         }
         scope.end = progress
+    }
+
+    /// Names a stored property that is not sent. Any other property that ``CustomFields/fields(_:)`` lacks is an error.
+    public mutating func omit(_ name: StaticString) {
+        if work == .listing { omitted.append(("\(name)", depth)) }
+    }
+
+    /// Refuses a struct that has more stored properties than its declaration has fields. Call this after listing them.
+    @usableFromInline
+    mutating func checkProperties(of value: Any) {
+        let sent = declarations[scope.first...].filter { if case .count = $0.shape { false } else { true } }.map(\.name)
+        let stored = Mirror(reflecting: value).children.filter { !($0.value is LaterFields) }.compactMap(\.label)
+        // Lazy properties begin with a dollar sign, and wrapped ones with an underscore.
+        let wanted = stored.filter { !$0.hasPrefix("$") }.map { String($0.trimmingPrefix("_")) }
+            .filter { name in !omitted.contains { $0 == (name, depth) } }
+        omitted.removeAll { [depth] in $0.depth == depth }
+        // A field can have another name than its property, so the numbers decide.
+        guard wanted.count > sent.count else { return }
+        let lacking = wanted.filter { !sent.contains($0) }.map { "'\($0)'" }.joined(separator: " or ")
+        refuse("fields of \(type(of: value)) lacks the property \(lacking); declare it, or name it in coder.omit")
     }
 
     private static let cannotGrow =
@@ -90,29 +124,41 @@ public struct FieldCoder: ~Copyable {
     /// Declares an integer of up to 64 bits. Types that fit into `Int32` take 4 bytes, and the others take 10.
     @inlinable
     public mutating func field<Number: FixedWidthInteger>(_ name: StaticString, _ value: inout Number) {
-        var bits = Int64(truncatingIfNeeded: value)
-        number(name, &bits, width: Number.bitWidth, isSigned: Number.isSigned)
+        let isShort = Number.bitWidth < 32 || Number.bitWidth == 32 && Number.isSigned
+        if isWriting {
+            let bits = Int64(truncatingIfNeeded: value)
+            return isShort ? write(integer: bits, as: name) : write(value64: bits, as: name)
+        }
+        guard isReading else { return list(name, width: Number.bitWidth, isShort: isShort, isSigned: Number.isSigned) }
+        let start = position
+        let bits = isShort ? readInteger(name) : readValue64(name)
         value = Number(truncatingIfNeeded: bits)
+        if Int64(truncatingIfNeeded: value) != bits { refuseRange(name, at: start) }
     }
 
     /// Declares a truth value, which is sent as the integer 0 or 1.
     public mutating func field(_ name: StaticString, _ value: inout Bool) {
-        var bits: Int64 = value ? 1 : 0
-        number(name, &bits, width: 1, isSigned: false)
-        value = bits == 1
+        if isWriting { return write(integer: value ? 1 : 0, as: name) }
+        guard isReading else { return list(name, width: 1, isShort: true, isSigned: false) }
+        let start = position
+        let number = readInteger(name)
+        value = number == 1
+        if number >> 1 != 0 { refuseRange(name, at: start) }
     }
 
     /// Declares a floating-point number. All its bits are sent, also those of a NaN.
     public mutating func field(_ name: StaticString, _ value: inout Double) {
-        var bits = Int64(bitPattern: value.bitPattern)
-        number(name, &bits, width: 64, isSigned: true)
-        value = Double(bitPattern: UInt64(bitPattern: bits))
-        refineDeclaration { $0.form = .double }
+        switch work {
+        case .writing: write(value64: Int64(bitPattern: value.bitPattern), as: name)
+        case .reading: value = Double(bitPattern: UInt64(bitPattern: readValue64(name)))
+        case .listing: declare(FieldDeclaration(name: "\(name)", form: .double))
+        case .nothing: break
+        }
     }
 
     public mutating func field(_ name: StaticString, _ value: inout Float) {
         switch work {
-        case .writing: do { try writer?.writeValue(value.bitPattern) } catch { fail(.writing(error)) }
+        case .writing: do { try writer?.writeValue(value.bitPattern) } catch { overflow(in: name) }
         case .reading: readBytes(name, size: 4) { value = Float(bitPattern: $0.uint32(uncheckedAt: 0)) }
         case .listing: declare(FieldDeclaration(name: "\(name)", form: .float))
         case .nothing: break
@@ -122,7 +168,7 @@ public struct FieldCoder: ~Copyable {
     /// Declares a text. The decoder refuses bytes that are not UTF-8.
     public mutating func field(_ name: StaticString, _ value: inout String) {
         switch work {
-        case .writing: do { try writer?.write(value) } catch { fail(.writing(error)) }
+        case .writing: value.withBytes { write($0, as: name) }
         case .reading:
             let start = unread.lowerBound
             guard let text = readText(name) else { return }
@@ -138,7 +184,7 @@ public struct FieldCoder: ~Copyable {
     /// Declares bytes, which are sent like a text.
     public mutating func field(_ name: StaticString, _ value: inout [UInt8]) {
         switch work {
-        case .writing: do { try writer?.write(value) } catch { fail(.writing(error)) }
+        case .writing: do { try writer?.write(value) } catch { overflow(in: name) }
         case .reading: if let text = readText(name) { value = Array(packet[text.range]) }
         case .listing: declare("\(name)", .text, .opaque)
         case .nothing: break
@@ -146,21 +192,9 @@ public struct FieldCoder: ~Copyable {
     }
 
     /// Declares a struct. Its fields follow each other, after a size and a version if ``CustomFields/canGrow`` is true.
+    @inlinable
     public mutating func field(_ name: StaticString, _ value: inout some CustomFields) {
-        guard descend() else { return }
-        let (canGrow, start) = (type(of: value).canGrow, position)
-        let outerScope = exchange(&scope, with: Scope(kind: canGrow ? .growing : .fixed))
-        let outer = exchange(&declarations, with: [])
-        if canGrow { grow(name) { value.fields(&$0) } } else { value.fields(&self) }
-        let inner = exchange(&declarations, with: outer)
-        scope = outerScope
-        ascend()
-        if work == .listing {
-            return canGrow
-                ? declare(FieldDeclaration(name: "\(name)", form: .growing, children: inner))
-                : declare("\(name)", .group(inner))
-        }
-        if position == start, fault == nil { fail(.declaration("the struct in '\(name)' needs at least one field")) }
+        nest(name, canGrow: type(of: value).canGrow) { value.declareFields(&$0) }
     }
 
     /// Declares a list of integers. Each list is sent as its count, followed by its elements.
@@ -186,17 +220,107 @@ public struct FieldCoder: ~Copyable {
 
     @inlinable
     public mutating func field<Element: CustomFields>(_ name: StaticString, _ values: inout [Element]) {
+        guard Element.Declaration.self != CodableFields.self else { return values.code(name, &self) }
         list(name, &values, empty: Element()) { $0.field(name, &$1) }
     }
 
     // MARK: Structs
+
+    /// The state of the coder around a struct.
+    @usableFromInline
+    struct Surroundings {
+        fileprivate let scope: Scope
+        fileprivate let work: Work
+        fileprivate let start: Int
+        fileprivate let end: Int
+        /// The number of declarations before the struct.
+        fileprivate let declared: Int
+    }
+
+    /// Codes a struct whose fields `body` declares.
+    @inlinable @inline(__always)
+    mutating func nest(_ name: StaticString, canGrow: Bool, _ body: (inout FieldCoder) -> Void) {
+        guard let outer = beginStruct(name, canGrow: canGrow) else { return }
+        body(&self)
+        endStruct(name, outer)
+    }
+
+    /// Reads or lists a struct whose fields `body` declares.
+    @inline(__always)
+    mutating func nest<Value>(
+        _ name: StaticString, canGrow: Bool, _ body: (inout FieldCoder) throws(CodingStopped) -> Value
+    ) throws(CodingStopped) -> Value {
+        guard let outer = beginStruct(name, canGrow: canGrow) else { throw CodingStopped() }
+        let value: Value
+        do {
+            defer { endStruct(name, outer) }
+            value = try body(&self)
+        }
+        guard isReading else { throw CodingStopped() }
+        return value
+    }
+
+    /// Enters a struct, and codes its size and version if it can grow. Returns nil if its fields are skipped.
+    @usableFromInline
+    mutating func beginStruct(_ name: StaticString, canGrow: Bool) -> Surroundings? {
+        guard descend() else { return nil }
+        let outer = Surroundings(
+            scope: scope, work: work, start: position, end: unread.upperBound, declared: declarations.count)
+        scope = Scope(kind: canGrow ? .growing : .fixed, first: declarations.count)
+        guard canGrow, work != .listing else { return outer }
+        var (size, sent) = (Int32(0), scope.latestWanted)
+        field(name, &size)
+        if work == .reading {
+            if size >= 0, size <= unread.count {
+                unread = unread.prefix(Int(size))
+            } else {
+                fail(WireError(.countOutOfRange, at: outer.start), in: name)
+            }
+        }
+        field(name, &sent)
+        scope.latestWanted = sent
+        return outer
+    }
+
+    @usableFromInline
+    mutating func endStruct(_ name: StaticString, _ outer: Surroundings) {
+        let canGrow = scope.kind == .growing
+        if canGrow { endGrowing(name, outer) }
+        scope = outer.scope
+        ascend()
+        guard work == .listing else { return }
+        let inner = removeDeclarations(from: outer.declared)
+        guard canGrow || !inner.isEmpty else { return refuse("the struct in '\(name)' needs at least one field") }
+        if canGrow {
+            declare(FieldDeclaration(name: "\(name)", form: .growing, children: inner))
+        } else {
+            declare("\(name)", .group(inner))
+        }
+    }
+
+    private mutating func endGrowing(_ name: StaticString, _ outer: Surroundings) {
+        finishFields(of: name)
+        guard !hasFault else { return }
+        work = outer.work
+        if work == .reading { unread = unread.upperBound..<outer.end }
+        guard work == .writing else { return }
+        let (size, sent) = (position - outer.start - 4, scope.forwarded ?? version)
+        writer?.patch(Int32(truncatingIfNeeded: size), at: outer.start)
+        writer?.patch(Int32(sent), at: outer.start + 4)
+    }
+
+    /// Returns the declarations from an index on, which are to become the parts of another one.
+    mutating func removeDeclarations(from index: Int) -> [FieldDeclaration] {
+        defer { declarations.removeSubrange(index...) }
+        return Array(declarations[index...])
+    }
 
     /// Enters a struct or a conversion. Returns false if its fields are skipped; otherwise, call ``ascend()`` after them.
     @usableFromInline
     mutating func descend() -> Bool {
         guard work != .nothing else { return false }
         guard depth < SchemaLimits.depth else {
-            fail(.declaration(SchemaLimits.tooDeep))
+            fail(.tooDeep)
             return false
         }
         depth += 1
@@ -206,66 +330,68 @@ public struct FieldCoder: ~Copyable {
     @usableFromInline
     mutating func ascend() { depth -= 1 }
 
-    /// Codes the size and the version of a growing struct around its fields.
-    private mutating func grow(_ name: StaticString, _ fields: (inout FieldCoder) -> Void) {
-        let (outerWork, start, end) = (work, position, unread.upperBound)
-        if work != .listing {
-            var (size, sent) = (Int32(0), scope.latestWanted)
-            field(name, &size)
-            if work == .reading {
-                guard size >= 0, size <= unread.count else {
-                    return fail(WireError(.countOutOfRange, at: start), in: name)
-                }
-                unread = unread.prefix(Int(size))
-            }
-            field(name, &sent)
-            scope.latestWanted = sent
-        }
-        fields(&self)
-        finishFields(of: name)
-        guard fault == nil else { return }
-        work = outerWork
-        if work == .reading { unread = unread.upperBound..<end }
-        guard work == .writing else { return }
-        let (size, sent) = (position - start - 4, scope.forwarded ?? version)
-        writer?.patch(Int32(truncatingIfNeeded: size), at: start)
-        writer?.patch(Int32(sent), at: start + 4)
-    }
-
     // MARK: Numbers and texts
 
     @usableFromInline
-    mutating func number(_ name: StaticString, _ bits: inout Int64, width: Int, isSigned: Bool) {
-        guard width <= 64 else { return fail(.declaration("'\(name)' has more than 64 bits")) }
-        let isShort = width < 32 || width == 32 && isSigned
-        switch work {
-        case .writing:
-            do throws(WireError) {
-                try isShort
-                    ? writer?.write(Int32(truncatingIfNeeded: bits)) : writer?.writeValue(UInt64(bitPattern: bits))
-            } catch {
-                fail(.writing(error))
-            }
-        case .reading:
-            do throws(WireError) {
-                var cursor = unsafe FieldCursor(packet.span.bytes, range: unread, framing: .v2_3)
-                bits = try isShort ? Int64(cursor.readInt32()) : Int64(bitPattern: cursor.readValue64())
-                guard width == 64 || (isSigned ? bits >> (width - 1) == bits >> 63 : bits >> width == 0) else {
-                    throw WireError(.valueOutOfRange, at: unread.lowerBound)
-                }
-                unread = cursor.offset..<unread.upperBound
-            } catch {
-                fail(error, in: name)
-            }
-        case .listing:
-            let meaning: Meaning = width == 1 ? .boolean : width == 64 && !isSigned ? .bits : .plain
-            declare("\(name)", isShort ? .integer : .value64, meaning)
-        case .nothing: break
-        }
+    mutating func write(integer: Int64, as name: StaticString) {
+        do { try writer?.write(Int32(truncatingIfNeeded: integer)) } catch { overflow(in: name) }
     }
 
-    mutating func write(_ bytes: RawSpan) {
-        do { try writer?.write(bytes) } catch { fail(.writing(error)) }
+    @usableFromInline
+    mutating func write(value64: Int64, as name: StaticString) {
+        do { try writer?.writeValue(UInt64(bitPattern: value64)) } catch { overflow(in: name) }
+    }
+
+    /// Returns 0 after an error.
+    @usableFromInline
+    mutating func readInteger(_ name: StaticString) -> Int64 {
+        read(name) { cursor throws(WireError) in Int64(try cursor.readInt32()) } ?? 0
+    }
+
+    /// Returns 0 after an error.
+    @usableFromInline
+    mutating func readValue64(_ name: StaticString) -> Int64 {
+        read(name) { cursor throws(WireError) in Int64(bitPattern: try cursor.readValue64()) } ?? 0
+    }
+
+    @usableFromInline
+    mutating func refuseRange(_ name: StaticString, at offset: Int) {
+        fail(WireError(.valueOutOfRange, at: offset), in: name)
+    }
+
+    @usableFromInline
+    mutating func list(_ name: StaticString, width: Int, isShort: Bool, isSigned: Bool) {
+        guard work == .listing else { return }
+        guard width <= 64 else { return refuse("'\(name)' has more than 64 bits") }
+        let meaning: Meaning = width == 1 ? .boolean : width == 64 && !isSigned ? .bits : .plain
+        declare("\(name)", isShort ? .integer : .value64, meaning)
+    }
+
+    mutating func write(_ bytes: RawSpan, as name: StaticString) {
+        do { try writer?.write(bytes) } catch { overflow(in: name) }
+    }
+
+    /// Codes a value that is sent as a text. `parse` returns nil to refuse a text.
+    @inline(__always)
+    mutating func code<Value>(
+        _ name: StaticString, _ value: inout Value, _ form: FieldForm, text: (Value, (RawSpan) -> Void) -> Void,
+        parse: (RawSpan) -> Value?
+    ) {
+        switch work {
+        case .writing: text(value) { write($0, as: name) }
+        case .reading:
+            let start = unread.lowerBound
+            var parsed: Value?
+            readBytes(name) { parsed = parse($0) }
+            if let parsed { value = parsed } else { refuse(name, at: start, "the text is not a \(Value.self)") }
+        case .listing:
+            if form == .plain {
+                declare("\(name)", .text)
+            } else {
+                declare(FieldDeclaration(name: "\(name)", form: form))
+            }
+        case .nothing: break
+        }
     }
 
     /// Passes the next string to `body`, unless it is skipped, damaged, or has another size than `size`.
@@ -277,12 +403,20 @@ public struct FieldCoder: ~Copyable {
         body(unsafe packet.span.bytes.extracting(text.range))
     }
 
+    @inline(__always)
     private mutating func readText(_ name: StaticString) -> Text? {
+        read(name) { cursor throws(WireError) in try cursor.readText() }
+    }
+
+    @inline(__always)
+    private mutating func read<Value>(_ name: StaticString, _ body: (inout FieldCursor) throws(WireError) -> Value)
+        -> Value?
+    {
         do throws(WireError) {
             var cursor = unsafe FieldCursor(packet.span.bytes, range: unread, framing: .v2_3)
-            let text = try cursor.readText()
+            let value = try body(&cursor)
             unread = cursor.offset..<unread.upperBound
-            return text
+            return value
         } catch {
             fail(error, in: name)
             return nil
@@ -335,7 +469,6 @@ public struct FieldCoder: ~Copyable {
     }
 
     /// Replaces the declarations of an element, or of a key and a value, by that of their container.
-    @usableFromInline
     mutating func declareContainer(_ name: StaticString, _ form: FieldForm) {
         let parts = Array(declarations.suffix(form == .dictionary ? 2 : 1))
         declarations.removeLast(parts.count)
@@ -346,7 +479,7 @@ public struct FieldCoder: ~Copyable {
     @usableFromInline
     mutating func sortWritten(_ places: inout [Range<Int>]) {
         guard work == .writing, let start = places.first?.lowerBound else { return }
-        do throws(WireError) { try writer?.sort(&places, from: start) } catch { fail(.writing(error)) }
+        do throws(WireError) { try writer?.sort(&places, from: start) } catch { overflow(in: nil) }
     }
 
     // MARK: Results
@@ -362,10 +495,12 @@ public struct FieldCoder: ~Copyable {
         }
     }
 
+    @inline(never)
     mutating func declare(_ name: String, _ shape: FieldDeclaration.Shape, _ meaning: Meaning = .plain) {
         declare(FieldDeclaration(name: name, shape: shape, meaning: meaning, note: ""))
     }
 
+    @inline(never)
     mutating func declare(_ field: FieldDeclaration) {
         declarations.append(field)
         if scope.kind == .growing { declarations[declarations.count - 1].since = version }
@@ -388,26 +523,71 @@ public struct FieldCoder: ~Copyable {
 
     @usableFromInline
     mutating func refuse(_ name: StaticString, type: Any.Type) {
-        fail(.declaration("'\(name)' cannot be sent as \(type); conform your own types to FieldConvertible"))
+        refuse("'\(name)' cannot be sent as \(type); conform that type to Codable or FieldConvertible")
     }
 
+    /// Notes a mistake of the declaration.
+    mutating func refuse(_ mistake: String) { fail(.declaration(mistake)) }
+
+    @inline(never)
+    private mutating func overflow(in name: StaticString?) {
+        fail(.tooLong(field: name, limit: writer?.maximumLength ?? 0))
+    }
+
+    @inline(never)
     private mutating func fail(_ error: WireError, in name: StaticString?) {
         fail(.reading(.wire(error.code), offset: Int(error.offset), field: name))
     }
 
+    @inline(never)
     private mutating func fail(_ new: CodingFault) { (fault, work) = (fault ?? new, .nothing) }
 
     /// Ends the message or a growing struct. Refuses bytes after the last field, unless the sender has a later version.
+    @usableFromInline
     mutating func finishFields(of name: StaticString? = nil) {
         if let end = scope.end, end != progress { fail(.declaration(Self.notLast)) }
         guard !unread.isEmpty, scope.latestWanted <= version else { return }
         fail(WireError(.trailingBytes, at: unread.lowerBound), in: name)
     }
 
-    mutating func finishPacket(routing: Routing?) throws(WireError) -> [UInt8] {
+    /// Throws the first error, with the name of the message.
+    @usableFromInline
+    package func check(_ message: any CustomMessage.Type) throws {
+        if hasFault, let fault { throw fault.error(in: message) }
+    }
+
+    @usableFromInline
+    mutating func finishPacket(routing: Routing?) -> [UInt8] {
         let sent = scope.forwarded ?? version
         writer?.patch(version: sent)
-        try writer?.finish(routing: routing)
+        do { try writer?.finish(routing: routing) } catch { overflow(in: nil) }
         return writer?.copyBytes() ?? []
+    }
+
+    // MARK: Several values with one coder
+
+    @usableFromInline
+    mutating func beginReading(_ range: Range<Int>, version: Int16) {
+        work = .reading
+        if hasFault { fault = nil }
+        unread = range
+        scope = Scope(latestWanted: version)
+    }
+
+    @usableFromInline
+    mutating func beginWriting() {
+        work = .writing
+        if hasFault { fault = nil }
+        scope = Scope()
+        writer?.rewind(to: 0)
+    }
+
+    /// Passes the bytes since ``beginWriting()`` to `body`, with their version.
+    @usableFromInline
+    func withWritten(_ body: (RawSpan, _ version: Int16) -> Void) {
+        switch writer {
+        case .some(let writer): body(writer.written, scope.forwarded ?? version)
+        case .none: break
+        }
     }
 }

@@ -3,9 +3,7 @@ import BINWire
 extension PacketWriter {
     /// Sorts the last parts of an unfinished packet by their bytes. `places` has their positions from `start` on.
     mutating func sort(_ places: inout [Range<Int>], from start: Int) throws(WireError) {
-        // Only a finished packet can be read. Fields can still be appended, and the next `finish` sets the length again.
-        try finish()
-        let written = bytes.extracting(start..<offset).array
+        let written = written.extracting(start..<offset).array
         places.sort { left, right in
             let length = min(left.count, right.count)
             let (first, second) = (left.lowerBound - start, right.lowerBound - start)

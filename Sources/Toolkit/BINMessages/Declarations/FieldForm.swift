@@ -8,6 +8,10 @@ package enum FieldForm: UInt8, Hashable, Sendable {
     /// A double with the seconds since 2001.
     case date
     case uuid
+    /// A text with an ``ExactNumber``.
+    case decimal
+    /// A text with an ``ExactNumber`` of seconds.
+    case duration
     /// A count of 0 or 1, and that many elements.
     case optional
     /// A count, and that many elements.
@@ -32,6 +36,7 @@ extension FieldDeclaration {
             case .double, .date: .value64
             case .float: .value32
             case .uuid: .fixedText(size: 16)
+            case .decimal, .duration: .text
             case .optional, .list, .dictionary: .records(counted: true, children)
             case .growing: .group(children)
             }

@@ -27,6 +27,7 @@ extension Message {
     @specialized(where Self == DialogSyncChunk)
     @specialized(where Self == Ping)
     @specialized(where Self == Pong)
+    @specialized(where Self == TableUpdate)
     public mutating func decode(_ bytes: RawSpan, range: Range<Int>, in layout: Layout) throws(WireError) {
         try decodeBody(bytes, range: range, in: layout)
     }

@@ -29,21 +29,19 @@ public struct SchemaError: Error, Hashable, Sendable, CustomStringConvertible {
 extension CustomMessage {
     fileprivate static var schemas: [MessageSchema] {
         get throws {
-            try (1...listing(.max).latest).map { version in
+            try checkDeclaration()
+            return try (1...listing(.max).latest).map { version in
                 MessageSchema(
                     name: messageName,
-                    identity: .packet(capability, type: try wireType, version: version, routing: .trailer),
+                    identity: .packet(capability, type: wireType, version: version, routing: .trailer),
                     framing: .v2_3, layouts: [("v\(version)", ReleaseSet())], fields: try listing(version).fields)
             }
         }
     }
 
     private static func listing(_ version: Int16) throws -> (fields: [FieldDeclaration], latest: Int16) {
-        var message = Self()
-        var coder = FieldCoder(listing: version)
-        message.fields(&coder)
-        coder.finishFields()
-        if let fault = coder.fault { throw fault.error(in: Self.self) }
+        let coder = FieldCoder(listing: Self.self, version: version)
+        try coder.check(Self.self)
         return (coder.declarations, coder.version)
     }
 }

@@ -87,6 +87,11 @@ package struct Composer: FieldVisitor {
         return (source as? any FormSource)?.integer(field, cases: cases[field.enumeration] ?? [:])
     }
 
+    private mutating func bytes(_ field: FieldLabel) -> [UInt8]? {
+        let name = visit(field.name)
+        return field.form == .plain ? source.bytes(name, field.meaning) : (source as? any FormSource)?.bytes(field)
+    }
+
     private mutating func elements(_ field: FieldLabel) -> [any FieldSource]? {
         let name = visit(field.name)
         guard field.form != .plain else { return source.records(name) }
@@ -102,12 +107,11 @@ package struct Composer: FieldVisitor {
     }
 
     package mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
-        value = arena.add(try self.value(field, source.bytes(visit(field.name), field.meaning)))
+        value = arena.add(try self.value(field, bytes(field)))
     }
 
     package mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
-        let name = visit(field.name)
-        let bytes = field.form == .plain ? source.bytes(name, field.meaning) : (source as? any FormSource)?.bytes(field)
+        let bytes = bytes(field)
         value = arena.add(try self.value(field, bytes?.count == Int(size) ? bytes : nil))
     }
 

@@ -204,6 +204,8 @@ extension FieldForm {
         case .float: "32-bit floating-point number"
         case .date: "date"
         case .uuid: "UUID"
+        case .decimal: "decimal number"
+        case .duration: "duration in seconds"
         case .optional: "optional"
         case .list: "list"
         case .dictionary: "dictionary"
