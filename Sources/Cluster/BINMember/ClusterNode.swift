@@ -23,7 +23,7 @@ public actor ClusterNode: Service, MemberNode {
         /// The endpoint to listen on; nil to listen on the node's own URL.
         public var listen: BINEndpoint?
         /// Limits on the connections and packets of peers.
-        public var limits = TransportLimits()
+        public var limits = TransportLimits.ofMembers
         /// Compresses the packets for those neighbours that also have this option. OpenSIPS servers get them as they are.
         public var compression: PacketCompression?
         /// The maximum number of bytes queued for one peer. When the queue is full, sending fails.

@@ -16,13 +16,19 @@ public final class PacketConnection: Sendable {
     /// Nil allows all nodes. It is nil if certificates are not checked, or if a pinned certificate names no node.
     public var certifiedNodes: Set<Int32>? { certified.withLock { $0 } }
     private let certified = Mutex<Set<Int32>?>(nil)
+    /// The number of packets that an acknowledged sender had delivered to an earlier listener, such as one before a restart.
+    ///
+    /// A consumer that needs the whole stream has missed them. To keep a state, use a replicated table instead.
+    public var missedCount: Int { missed.load(ordering: .relaxed) }
+    let missed = Atomic(0)
+    private let wasClosed = Atomic(false)
     /// The host of the peer (``IPAddress/hostPrefix``).
     let host: IPAddress
     /// The ID under which the inbox counts unread bytes. All peers of a UDP socket share one ID.
     let accountID: UInt64
     private let answer: @Sendable ([UInt8]) async throws(SendError) -> Void
     private let shut: @Sendable () -> Void
-    /// Nil for UDP.
+    /// Nil for UDP, and in memory.
     private let stream: (any Channel)?
 
     private static let lastID = Atomic<UInt64>(0)
@@ -57,13 +63,27 @@ public final class PacketConnection: Sendable {
         try await answer(packet)
     }
 
+    /// Sends whole packets, and waits until the system has accepted them. Closing the connection ends the wait.
+    package func write(_ packets: [UInt8]) async throws {
+        guard let stream else { return try await answer(packets) }
+        try await stream.writeAndFlush(ByteBuffer(bytes: packets)).get()
+    }
+
+    package var isOpen: Bool { stream?.isActive ?? !wasClosed.load(ordering: .relaxed) }
+
+    /// Closes the connection without sending its waiting answers.
+    package func abort() { if let stream { stream.close(promise: nil) } else { close() } }
+
     /// Gives the connection a ``ReceiveBuffer`` if the system allows it, or resets the buffer.
     package func setBuffer(isLarge: Bool) async {
         if let stream { await ReceiveBuffer.set(isLarge: isLarge, for: stream) }
     }
 
     /// Closes the connection. A ``TCPClient`` then reconnects. UDP ignores the call.
-    public func close() { shut() }
+    public func close() {
+        wasClosed.store(true, ordering: .relaxed)
+        shut()
+    }
 }
 
 extension SocketAddress {

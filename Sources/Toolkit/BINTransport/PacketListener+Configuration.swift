@@ -11,10 +11,12 @@ extension PacketListener {
         /// UDP ignores the limits for connections, and for unread packets.
         public var limits = TransportLimits()
         /// Whether a consumer of ``PacketListener/packets`` calls ``InboundPackets/acknowledge(first:)`` for each batch.
-        /// ``PacketListener/receive(_:)`` needs no such setting.
+        /// Otherwise, a batch counts as handled when the consumer asks for the next one.
         public var acknowledges = false
-        /// The maximum time after ``PacketListener/close()`` for reading what senders have written.
+        /// The maximum time after ``PacketListener/close()`` for handling what senders have written.
         public var drainTimeout = TCPServer.Configuration().drainTimeout
+        /// Whether a socket at `[::]` leaves IPv4 to another one; nil for the setting of the system.
+        package var isIPv6Only: Bool?
         public var logger = Logger(label: "bin.listener")
         #if TLS
             /// The certificates for `tls:`.
@@ -28,7 +30,8 @@ extension PacketListener {
             server.framing = framing
             server.detectsFraming = detectsFraming
             server.limits = limits
-            server.acknowledges = acknowledges
+            server.acknowledges = true
+            server.isIPv6Only = isIPv6Only
             server.drainTimeout = drainTimeout
             server.logger = logger
             #if TLS
@@ -44,6 +47,7 @@ extension PacketListener {
             datagrams.limits.packetsPerSecond = limits.packetsPerSecond
             datagrams.limits.maximumPacketLength = limits.maximumPacketLength
             datagrams.limits.unpacksEnvelopes = limits.unpacksEnvelopes
+            datagrams.isIPv6Only = isIPv6Only
             datagrams.logger = logger
             return datagrams
         }

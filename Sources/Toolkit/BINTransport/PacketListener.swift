@@ -2,7 +2,6 @@ public import BINWire
 import Logging
 import NIOCore
 public import ServiceLifecycle
-import Synchronization
 
 /// Receives packets on one address, over UDP, TCP or TLS.
 ///
@@ -13,9 +12,10 @@ import Synchronization
 public struct PacketListener: Service {
     /// The local address. If port 0 was requested, it has the port that the system chose.
     public let endpoint: BINEndpoint
-    private let socket: any ListeningSocket
+    let socket: any ListeningSocket
+    private let ownsInbox: Bool
     private let logger: Logger
-    private let calls = ReceiveCalls()
+    private let phase: ListenerPhase
 
     /// - Parameters:
     ///   - address: a text such as `udp:0.0.0.0:5555`, `tcp:[::1]:5555` or `tls:10.0.0.7:5556`.
@@ -25,19 +25,37 @@ public struct PacketListener: Service {
     }
 
     package init(on endpoint: BINEndpoint, configuration: Configuration, inbox: PacketInbox?) async throws {
-        logger = configuration.logger
+        let packets = inbox ?? PacketInbox(acknowledgesByItself: !configuration.acknowledges)
+        let socket: any ListeningSocket
         do {
             socket =
                 if endpoint.transport == .udp {
-                    try await UDPTransport.bind(to: endpoint, configuration: configuration.datagrams, inbox: inbox)
+                    try await UDPTransport.bind(to: endpoint, configuration: configuration.datagrams, inbox: packets)
                 } else {
-                    try await TCPServer.bind(to: endpoint, configuration: configuration.server, inbox: inbox)
+                    try await TCPServer.bind(to: endpoint, configuration: configuration.server, inbox: packets)
                 }
         } catch {
             throw TransportError(error).prefixed("cannot listen on \(endpoint)")
         }
         let local = socket.localAddress
-        self.endpoint = BINEndpoint(endpoint.transport, host: local.ipAddress ?? endpoint.host, port: local.port)
+        let bound = BINEndpoint(endpoint.transport, host: local.ipAddress ?? endpoint.host, port: local.port)
+        self.init(socket, at: bound, configuration, ownsInbox: inbox == nil)
+    }
+
+    private init(
+        _ socket: any ListeningSocket, at endpoint: BINEndpoint, _ configuration: Configuration, ownsInbox: Bool
+    ) {
+        self.socket = socket
+        self.endpoint = endpoint
+        self.ownsInbox = ownsInbox
+        logger = configuration.logger
+        phase = ListenerPhase(drainTimeout: configuration.drainTimeout)
+    }
+
+    /// Returns a listener without a socket, for tests. Only ``PacketSender/init(to:)`` with this listener reaches it.
+    public static func inMemory(configuration: Configuration = Configuration()) -> PacketListener {
+        let endpoint = BINEndpoint(host: "memory", port: 0)
+        return PacketListener(MemorySocket(configuration), at: endpoint, configuration, ownsInbox: true)
     }
 
     public var counters: TransportCounters { socket.counters }
@@ -60,26 +78,32 @@ public struct PacketListener: Service {
     public nonisolated(nonsending) func receive(
         withPeer body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void
     ) async throws {
-        guard calls.begin() else {
+        guard phase.beginReceiving() else {
             throw TransportError(.closed, "cannot receive on \(endpoint): the listener is closed")
         }
         var unhandled = 0
-        defer { noteUnread(unhandled + (calls.end() ? packets.unacknowledgedPackets : 0)) }
+        defer { noteUnread(unhandled + (phase.endReceiving() ? packets.unacknowledgedPackets : 0)) }
         try await deliver(to: body, unhandled: &unhandled)
+        let left = unhandled + packets.unacknowledgedPackets
+        if left > 0, !Task.isCancelled {
+            let fault = "the listener on \(endpoint) has closed before its consumer had handled \(left) packets"
+            throw TransportError(
+                .packetsLost, "\(fault); raise its drainTimeout, or let the senders use 'acknowledged'")
+        }
+        // A group takes a service that ends before its turn for a failed one. This task may be outside of the group.
+        if phase.isShutDown { _ = try? await within(.seconds(1)) { try await gracefulShutdown() } }
     }
 
     /// - Parameter unhandled: gets the number of packets that the last batch has lost.
     private nonisolated(nonsending) func deliver(
         to body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void, unhandled: inout Int
     ) async throws {
-        (socket as? TCPServer)?.enableAcknowledgements()
-        async let running: Void = socket.run()
-        for await batch in packets {
+        async let running: Void = serveUntilShutdown()
+        while !phase.isOverdue, let batch = await packets.next() {
             var started = 0
             defer { if batch.receipt?.stream.isAcknowledged != true { unhandled = batch.count - started } }
-            while started < batch.count, !Task.isCancelled {
+            while started < batch.count, !Task.isCancelled, !phase.isOverdue {
                 started += 1
-                if started == batch.count { await batch.receipt?.stream.willBeginLastPacket() }
                 try await body(batch.bytes(at: started - 1), batch.connection)
                 batch.acknowledge(first: started)
             }
@@ -93,40 +117,40 @@ public struct PacketListener: Service {
         logger.warning("the consumer has ended before its last packets", metadata: ["lost": "\(count)"])
     }
 
-    public func run() async throws { try await socket.run() }
+    /// Accepts packets until the listener is closed. A `ServiceGroup` can call this, and another service ``receive(_:)``.
+    public func run() async throws {
+        try await serveUntilShutdown()
+        // A group takes a service that ends before its turn for a failed one.
+        if phase.isShutDown { try? await gracefulShutdown() }
+    }
 
-    /// Stops listening. ``receive(_:)`` still delivers what senders have written, and then returns. If packets still arrive
-    /// after ``Configuration/drainTimeout``, it throws.
-    public func close() { socket.close() }
-}
-
-/// Counts the running calls of `receive`.
-private final class ReceiveCalls: Sendable {
-    /// Nil after the last call has ended.
-    private let running = Mutex<Int?>(0)
-
-    /// Returns false if the listener has ended.
-    func begin() -> Bool {
-        running.withLock { running in
-            running? += 1
-            return running != nil
+    private func serveUntilShutdown() async throws {
+        try await withGracefulShutdownHandler(operation: serve) {
+            phase.noteShutdown()
+            close()
         }
     }
 
-    /// Returns whether this was the last call.
-    func end() -> Bool {
-        running.withLock { running in
-            running = running == 1 ? nil : running.map { $0 - 1 }
-            return running == nil
-        }
+    /// Like ``run()``, but a graceful shutdown has no effect.
+    package func serve() async throws {
+        defer { if ownsInbox { packets.finish() } }
+        try await socket.serve()
+    }
+
+    /// Stops listening. ``receive(_:)`` still delivers what senders have written, for at most ``Configuration/drainTimeout``.
+    /// It then returns, or throws if packets are left that no sender will repeat.
+    public func close() {
+        phase.noteClosing()
+        socket.close()
     }
 }
 
-private protocol ListeningSocket: Service {
+protocol ListeningSocket: Sendable {
     var packets: PacketInbox { get }
     var counters: TransportCounters { get }
     var localAddress: SocketAddress { get }
 
+    func serve() async throws
     func close()
 }
 

@@ -15,6 +15,14 @@ public struct PacketSender: Sendable {
     /// The way to the receiver. It is valid inside ``PacketSender/withConnection(_:)``.
     public struct Connection: Sendable {
         fileprivate let outlet: any PacketOutlet
+        /// The packets that the receiver sends back with ``PacketConnection/send(_:)``.
+        public let replies: Replies
+
+        /// The replies in batches, and without a limit on the time for which they are left unread.
+        package var inbox: PacketInbox {
+            outlet.repliesInbox.addReaders(1)
+            return outlet.repliesInbox
+        }
 
         /// Queues a packet. Waits while the queue is full.
         /// - Throws: ``SendError/failed(_:)`` once after each broken connection that may have lost earlier packets. This
@@ -49,7 +57,8 @@ public struct PacketSender: Sendable {
     public var source: SocketAddress?
     /// The time after which the sender stops trying to open its first connection.
     public var connectTimeout: Duration = .milliseconds(2500)
-    /// The maximum time for replacing a broken connection. At the end, the maximum time without progress of the receiver.
+    /// The maximum time for replacing a broken connection. At the end, the maximum time without progress of the receiver,
+    /// and in a graceful shutdown the maximum time altogether.
     public var drainTimeout: Duration = .seconds(30)
     /// How long the receiver may leave data unread before the connection counts as broken. Nil waits for as long as its
     /// host answers. It has no effect with ``acknowledged``.
@@ -61,6 +70,9 @@ public struct PacketSender: Sendable {
         /// The certificates for `tls:`.
         public var tls: TLSOptions?
     #endif
+    /// If set, the sender ends with its first connection, which may be silent for this long.
+    package var singleConnection: Duration?
+    private var memory: MemorySocket?
 
     public init(to target: BINEndpoint, compression: PacketCompression? = nil) {
         self.target = target
@@ -73,27 +85,43 @@ public struct PacketSender: Sendable {
         self.init(to: try BINEndpoint(parsing: address), compression: compression)
     }
 
-    /// Runs `body`, and returns when the receiver's host has all its packets or, with ``acknowledged``, when the consumer
-    /// has handled them. Over UDP, it returns when they have left.
-    /// - Throws: ``SendError/failed(_:)`` if packets were not sent, or if the connection broke; otherwise the error of `body`.
-    public nonisolated(nonsending) func withConnection(
-        _ body: nonisolated(nonsending) (Connection) async throws -> Void
-    ) async throws {
-        let outlet = try await outlet()
-        var failure: (any Error)?
-        let report = await outlet.run {
-            do { try await body(Connection(outlet: outlet)) } catch { failure = error }
-        }
-        try Task.checkCancellation()
-        // The report has the reason why the connection is closed.
-        if let failure, failure as? SendError != .closed || report.failure == nil { throw failure }
-        if let reason = report.failure { throw SendError.failed(reason) }
+    /// Creates a sender for a listener of this process, such as one from ``PacketListener/inMemory(configuration:)``.
+    public init(to listener: PacketListener) {
+        self.init(to: listener.endpoint)
+        memory = listener.socket as? MemorySocket
     }
 
-    /// - Parameter isStopped: whether to give up after the next failed attempt to connect.
-    package func outlet(isStopped: @escaping @Sendable () -> Bool = { false }) async throws -> any PacketOutlet {
+    /// Runs `body`, and returns its result when the consumer has handled all packets. Over UDP, it returns when they have left.
+    ///
+    /// A graceful shutdown leaves the connection open until `body` has ended.
+    /// - Throws: ``SendError/failed(_:)`` if packets were not sent, or if the connection broke; otherwise the error of `body`.
+    @discardableResult
+    public nonisolated(nonsending) func withConnection<Value>(
+        _ body: nonisolated(nonsending) (Connection) async throws -> Value
+    ) async throws -> Value {
+        let outlet = try await outlet()
+        let connection = Connection(outlet: outlet, replies: Replies(outlet.repliesInbox))
+        var result = Result<Value, any Error>.failure(SendError.closed)
+        let report = await outlet.run {
+            do { result = .success(try await body(connection)) } catch { result = .failure(error) }
+        }
+        try Task.checkCancellation()
+        guard let reason = report.failure else { return try result.get() }
+        // The report has the reason why the connection is closed.
+        if case .failure(let error) = result, error as? SendError != .closed { throw error }
+        throw SendError.failed(reason)
+    }
+
+    package func outlet(_ control: OutletControl = OutletControl()) async throws -> any PacketOutlet {
+        let outlet = try await openOutlet(control)
+        outlet.repliesInbox.addReaders(0)
+        return outlet
+    }
+
+    private func openOutlet(_ control: OutletControl) async throws -> any PacketOutlet {
         do {
-            guard target.transport == .udp else { return try StreamOutlet(self, isStopped: isStopped) }
+            if let memory { return MemoryOutlet(self, to: memory) }
+            guard target.transport == .udp else { return try StreamOutlet(self, control) }
             guard !acknowledged else { throw DatagramOutlet.cannotAcknowledge }
             return try await DatagramOutlet(self)
         } catch {
@@ -113,6 +141,17 @@ package protocol PacketOutlet: Sendable {
 
     var deliveredCount: Int { get }
     var counters: TransportCounters { get }
+    var repliesInbox: PacketInbox { get }
+}
+
+/// The means by which a command and its outlet end each other.
+package struct OutletControl: Sendable {
+    /// Returns whether to give up after the next failed attempt to connect.
+    package var isStopped: @Sendable () -> Bool = { false }
+    /// Called when the outlet has given up, or may have lost packets.
+    package var onFailure: @Sendable () -> Void = {}
+
+    package init() {}
 }
 
 package struct OutletReport: Sendable {

@@ -4,13 +4,13 @@ import Synchronization
 /// The counters that this module reports as metrics.
 ///
 /// Each counter has the dimension `transport`: `tcp`, `tls` or `udp`. For ``acceptsFailed``, it can also be `http`.
-/// Counters with reasons also have the dimension `reason`.
+/// The dimension `peer` is the target of a sender, and otherwise empty. Counters with reasons also have the dimension `reason`.
 public enum TransportMetric: String, Hashable, Sendable, CaseIterable {
     /// The number of connections that were accepted or opened.
     case connectionsOpened = "bin_connections_opened"
     /// Closed connections. Reasons: ``CloseReason``.
     case connectionsClosed = "bin_connections_closed"
-    /// Refused connections. Reasons: `total_limit`, `address_limit`, and `gone` if the peer had already disconnected.
+    /// Refused connections. Reasons: `total_limit`, `address_limit`, `tls`, and `gone` if the peer had already disconnected.
     case connectionsRefused = "bin_connections_refused"
     /// Failures to accept a connection, for example because of too many open files.
     case acceptsFailed = "bin_accepts_failed"
@@ -44,11 +44,13 @@ public final class TransportCounters: Sendable {
     }
 
     private let transport: String
+    private let peer: String
     private let factory: any MetricsFactory
     private let entries = Mutex<[Key: Entry]>([:])
 
-    package init(transport: String, factory: any MetricsFactory = MetricsSystem.factory) {
+    package init(transport: String, peer: String = "", factory: any MetricsFactory = MetricsSystem.factory) {
         self.transport = transport
+        self.peer = peer
         self.factory = factory
     }
 
@@ -74,7 +76,7 @@ public final class TransportCounters: Sendable {
     }
 
     private func makeCounter(_ key: Key) -> Counter {
-        var dimensions = [("transport", transport)]
+        var dimensions = [("transport", transport), ("peer", peer)]
         if let reason = key.reason { dimensions.append(("reason", reason)) }
         return Counter(label: key.metric.rawValue, dimensions: dimensions, factory: factory)
     }
@@ -89,7 +91,7 @@ public enum CloseReason: String, Hashable, Sendable {
     case framing
     /// The peer sent nothing until the idle timeout.
     case idle
-    /// A packet was not completed in time.
+    /// The rest of a packet has not arrived in time.
     case incompletePacket = "incomplete_packet"
     /// The peer read nothing until the write timeout.
     case writeTimeout = "write_timeout"

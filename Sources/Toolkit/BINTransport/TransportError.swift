@@ -1,4 +1,5 @@
 import BINWire
+public import FoundationEssentials
 
 /// The reason why a transport could not be set up, or could not deliver its packets.
 ///
@@ -20,12 +21,14 @@ public struct TransportError: Error, Hashable, Sendable, CustomStringConvertible
         /// Another socket has the local address.
         case addressInUse
         case nameNotResolved
-        /// The host has answered that nothing listens on the port.
+        /// Nothing listens on the port, or the listener refuses the connection.
         case connectionRefused
         /// The host has not answered.
         case unreachable
         /// TLS has failed, usually because one side does not trust the certificate of the other.
         case tlsFailed
+        /// The peer answers in another protocol than BIN.
+        case wrongProtocol
         /// The peer lacks the extension for acknowledgements.
         case acknowledgementsUnsupported
         /// A connection has ended, and packets that were sent or queued may not have arrived.
@@ -74,4 +77,12 @@ public struct TransportError: Error, Hashable, Sendable, CustomStringConvertible
     static func tlsNotConfigured(_ endpoint: BINEndpoint) -> Self {
         Self(.invalidConfiguration, "\(endpoint) needs certificates and a build with the trait TLS")
     }
+}
+
+extension TransportError: LocalizedError {
+    public var errorDescription: String? { description }
+}
+
+extension SendError: LocalizedError {
+    public var errorDescription: String? { description }
 }

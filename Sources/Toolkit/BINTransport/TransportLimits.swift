@@ -2,6 +2,7 @@ import BINWire
 
 /// Limits on the connections, packets and memory that peers can use.
 public struct TransportLimits: Hashable, Sendable {
+    /// The maximum number of connections from all peers together.
     public var connections = 4096
     /// The maximum number of connections from one IPv4 address or IPv6 /64 network. An OpenSIPS server needs one, but
     /// may open another before it closes the first.
@@ -15,8 +16,8 @@ public struct TransportLimits: Hashable, Sendable {
     public var packetsPerSecond: Int?
     /// The maximum time without received data on a connection; nil for no limit. OpenSIPS uses 120 s.
     public var idleTimeout: Duration? = .seconds(120)
-    /// The maximum time from the first to the last byte of a packet. OpenSIPS uses 4 s.
-    public var packetTimeout: Duration = .seconds(4)
+    /// The maximum time without a further byte inside a packet. A slow link may take any time for the whole packet.
+    public var packetTimeout: Duration = .seconds(120)
     /// The maximum packet size in bytes. OpenSIPS accepts 65,535 bytes, and since 4.0 only 65,515.
     public var maximumPacketLength = Framing.maximumLength
     /// The maximum number of unsent bytes of answers per connection. When it is exceeded, further answers are refused.
@@ -28,6 +29,13 @@ public struct TransportLimits: Hashable, Sendable {
     public var unpacksEnvelopes = true
 
     public init() {}
+
+    /// The limits of a cluster's member. Like a server, it gives a connection up after a pause of four seconds inside a packet.
+    package static var ofMembers: TransportLimits {
+        var limits = TransportLimits()
+        limits.packetTimeout = .seconds(4)
+        return limits
+    }
 }
 
 /// The packet rate of one address, limited by a token bucket that allows bursts of one second.

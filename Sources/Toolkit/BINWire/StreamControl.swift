@@ -4,11 +4,14 @@ package enum StreamControl: Hashable, Sendable {
     case open(stream: [UInt8], confirmed: UInt64)
     /// ACK: the consumer has handled all packets up to this number.
     case ack(delivered: UInt64)
+    /// STOP: the receiver is closing or, if there is a reason, refuses the connection.
+    case stop(reason: String)
 
     package static let capability = "ext-ack"
     package static let version: Int16 = 1
     package static let openType: Int32 = 1
     package static let ackType: Int32 = 2
+    package static let stopType: Int32 = 3
     /// The size of a stream's id in bytes.
     package static let streamSize = 16
     /// The highest number of a packet. It leaves so much room that counting cannot overflow.
@@ -19,12 +22,17 @@ package enum StreamControl: Hashable, Sendable {
         header.framing == .v2_3 && (try? header.capability.bytes(in: bytes))?.isEqual("ext-ack") == true
     }
 
-    /// Reads a packet of this capability. Returns nil unless it is a valid OPEN or ACK (AK-3).
+    /// Reads a packet of this capability. Returns nil unless it is a valid OPEN, ACK or STOP (AK-3).
     package init?(_ bytes: RawSpan, _ header: PacketHeader) {
         guard Self.isControl(header, bytes), header.version == Self.version,
             let trailer = try? Routing(trailerOf: bytes, header: header)
         else { return nil }
         var cursor = FieldCursor(bytes, range: header.bodyOffset..<(header.length - trailer.size), framing: .v2_3)
+        if header.type == Self.stopType {
+            guard let reason = try? cursor.readText().string(in: bytes) else { return nil }
+            self = .stop(reason: reason)
+            return
+        }
         var stream: [UInt8]?
         if header.type != Self.ackType {
             guard header.type == Self.openType, let id = try? cursor.readText(), id.length == Self.streamSize
@@ -36,7 +44,7 @@ package enum StreamControl: Hashable, Sendable {
     }
 
     package var packet: [UInt8] {
-        var writer = PacketWriter(maximumLength: 64)
+        var writer = PacketWriter(maximumLength: 512)
         do throws(WireError) {
             switch self {
             case .open(let stream, let confirmed):
@@ -46,10 +54,13 @@ package enum StreamControl: Hashable, Sendable {
             case .ack(let delivered):
                 try writer.begin(capability: Self.capability, type: Self.ackType, version: Self.version)
                 try writer.writeValue(delivered)
+            case .stop(let reason):
+                try writer.begin(capability: Self.capability, type: Self.stopType, version: Self.version)
+                try writer.write(reason)
             }
             try writer.finish(routing: Routing(cluster: 0, source: 0, destination: 0))
         } catch {
-            preconditionFailure("the id of a stream is too long: \(error)")
+            preconditionFailure("the id of a stream or a reason is too long: \(error)")
         }
         return writer.copyBytes()
     }

@@ -350,7 +350,8 @@
                 #expect(try failure("&cert=\(own.path)&key=\(key.path)").contains("cannot read \(key.path)"))
                 try FileManager.default.copyItem(atPath: own.path, toPath: key.path)
                 #expect(try failure("&cert=\(own.path)&key=\(key.path)") == "")
-                #expect(try failure("&cert=\(own.path)&key=\(foreign.path)").contains("cannot use the certificates"))
+                #expect(
+                    try failure("&cert=\(own.path)&key=\(foreign.path)").contains("does not belong to the certificate"))
                 for version in ["TLSv1.3", "TLSv1.2"] {
                     _ = try RedisServers.ask(servers.addresses[0], "CONFIG SET tls-protocols \(version)", login)
                     let (missing, untrusted) = (try failure(""), try failure("&cert=\(foreign.path)"))

@@ -74,17 +74,13 @@ import Testing
     @Test func `a busy consumer repeats its acknowledgement, so that its sender keeps the connection`() async throws {
         let (listener, gate) = (try await StreamKind.plain.listener(), Gate())
         async let _ = listener.receive { _ in try await gate.pass() }
-        // This client takes the acknowledgements for ordinary answers.
-        try await withClient(to: listener.endpoint, StreamKind.plain.client) { client in
-            try await client.send(StreamControl.open(stream: Array(1...16), confirmed: 7).packet + packet())
-            var answers: [StreamControl?] = []
-            for await batch in client.packets {
-                batch.forEach { answers.append(StreamControl($0, $1)) }
-                if answers.count >= 3 { gate.open() }
-                if answers.last == .ack(delivered: 8) { break }
-            }
-            #expect(answers.count > 3 && answers.dropLast().allSatisfy { $0 == .ack(delivered: 7) })
-        }
+        let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
+        defer { peer.close() }
+        let (waiting, done) = (StreamControl.ack(delivered: 7).packet, StreamControl.ack(delivered: 8).packet)
+        try await peer.write(StreamControl.open(stream: Array(1...16), confirmed: 7).packet + packet())
+        #expect(await happens { peer.answers.starts(with: waiting + waiting + waiting) })
+        gate.open()
+        #expect(await happens { peer.answers.suffix(done.count).elementsEqual(done) })
     }
 
     @Test func `a sender keeps a bounded number of bytes, and throws if they are never acknowledged`() async throws {

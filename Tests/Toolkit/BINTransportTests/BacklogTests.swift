@@ -70,18 +70,23 @@ import Testing
             try await gate.pass()
             try handled.add($0)
         }
-        try await kind.sender(to: listener.endpoint.port).withConnection {
-            for number: Int32 in 0..<500 { try await $0.send(packet(sequence: number, length: 60)) }
+        async let sending: Void = kind.sender(to: listener.endpoint.port).withConnection { connection in
+            for number: Int32 in 0..<500 { try await connection.send(packet(sequence: number, length: 60)) }
+            #expect(await happens { connection.counters.value(.packetsSent) == 500 })
+            #expect(await happens { listener.counters.value(.readsPaused) > 0 })
+            listener.close()
+            gate.open()
         }
-        listener.close()
-        gate.open()
         try await receiving
+        try await sending
         #expect(handled.numbers == Array(0..<500))
     }
 
     @Test func `closing a listener delivers the packets of connections that it has not accepted yet`() async throws {
         let (listener, handled) = (try await StreamKind.plain.listener(), Handled())
-        try await StreamKind.plain.sender(to: listener.endpoint.port).withConnection { try await $0.send(packet()) }
+        let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
+        try await peer.write(packet())
+        try await peer.channel.close()
         listener.close()
         try await listener.receive { try handled.add($0) }
         #expect(handled.count == 1)
@@ -113,14 +118,22 @@ import Testing
     @Test(arguments: [false, true])
     func `a listener throws if a packet is incomplete at the end of its closing`(peerCloses: Bool) async throws {
         let listener = try await StreamKind.plain.listener {
-            if !peerCloses { $0.drainTimeout = .milliseconds(200) }
+            $0.limits.unreadPackets = 1
+            if !peerCloses { $0.drainTimeout = .seconds(2) }
         }
-        let receiving = Task { try await listener.receive { _ in } }
+        let gate = Gate()
+        let receiving = Task { try await listener.receive { _ in try await gate.pass() } }
         let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
         try await peer.channel.setOption(.allowRemoteHalfClosure, value: !peerCloses).get()
-        try await peer.write(packet() + packet().prefix(20))
-        #expect(await happens { listener.counters.value(.packetsReceived) == 1 })
+        // The pause makes sure that the last bytes are read only after the closing has begun.
+        while listener.counters.value(.readsPaused) == 0 {
+            try await peer.write(packet())
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        try await peer.write(packet().prefix(20))
         listener.close()
+        #expect(await happens { !peer.answers.isEmpty })
+        gate.open()
         let error = await #expect(throws: TransportError.self) { try await receiving.value }
         #expect(error?.code == .packetsLost)
         #expect(error?.description.contains("packets were still arriving") == true)
@@ -158,10 +171,10 @@ import Testing
                 try? await gate.pass()
             }
         }
-        try await kind.sender(to: listener.endpoint.port).withConnection {
+        async let _ = kind.sender(to: listener.endpoint.port).withConnection {
             for number: Int32 in 0..<500 { try await $0.send(packet(sequence: number, length: 60)) }
         }
-        #expect(await happens { handled.count == 1 && listener.counters.value(.connectionsClosed) == 1 })
+        #expect(await happens { handled.count == 1 && listener.counters.value(.packetsReceived) == 500 })
         receiving.cancel()
         try await receiving.value
         #expect(handled.count == 1)
@@ -217,14 +230,15 @@ import Testing
         #expect(events.withLock { $0 }.contains(.disconnected(.broken, writtenThrough: 1000, confirmedThrough: 0)))
     }
 
-    @Test func `a lagging consumer that exits inside its last packet has lost nothing`() async throws {
+    @Test func `a lagging consumer that exits inside its last packet may not have handled it`() async throws {
         let consumer = ConsumerProcess()
         try await consumer.start(pause: 20_000)
-        try await StreamKind.plain.sender(to: consumer.endpoint.port).withConnection { connection in
-            try await connection.send(((0..<30) + [Int32.max]).map { packet(sequence: $0) })
-            #expect(await happens { connection.counters.value(.connectionsClosed) == 1 })
+        let error = await #expect(throws: SendError.self) {
+            try await StreamKind.plain.sender(to: consumer.endpoint.port).withConnection { connection in
+                try await connection.send(((0..<30) + [Int32.max]).map { packet(sequence: $0) })
+            }
         }
-        #expect(consumer.runs[0].count == 31)
+        #expect(error?.code == .packetsLost && consumer.runs[0].count == 31)
     }
 
     @Test(arguments: StreamKind.all) func `closing one connection is no loss, even with a backlog`(kind: StreamKind)
@@ -267,7 +281,7 @@ import Testing
         let listener = try await StreamKind.plain.listener()
         var sender = StreamKind.plain.sender(to: listener.endpoint.port)
         sender.source = try SocketAddress(ipAddress: "127.0.0.9", port: 0)
-        try await sender.withConnection { try await $0.send(packet()) }
+        async let _ = { [sender] in try await sender.withConnection { try await $0.send(packet()) } }()
         var hosts: [String?] = []
         try await listener.receive { _, connection in
             hosts.append(connection.remoteAddress.ipAddress)

@@ -35,8 +35,9 @@ import Testing
         let listener = try await PacketListener(on: "\(transport):127.0.0.1:0", configuration: configuration)
         sender.target = listener.endpoint
         async let _ = listener.run()
+        async let received = receive(400, from: listener.packets)
         try await sender.withConnection { try await $0.send(packets) }
-        #expect(await receive(400, from: listener.packets).map(\.sequence) == Array(0..<400))
+        #expect(await received.map(\.sequence) == Array(0..<400))
         #expect(listener.counters.value(.packetsReceived) == 400)
         #expect(listener.counters.value(.bytesReceived) < 400 * 290 / 10)
     }

@@ -44,7 +44,7 @@ struct Fault: CustomTestStringConvertible, Sendable {
             testDescription: "a peer disappears inside a packet",
             limits: limits { $0.packetTimeout = .seconds(1) },
             metric: .connectionsClosed, reason: "incomplete_packet",
-            logged: ["a packet was not completed in time", "pending=12"]
+            logged: ["the rest of a packet has not arrived", "pending=12"]
         ) { service in
             let peer = try await RawPeer(to: service.server.localAddress)
             try await peer.write(packet().prefix(12))
@@ -53,7 +53,7 @@ struct Fault: CustomTestStringConvertible, Sendable {
         Fault(
             testDescription: "a peer sends single bytes and never completes a packet",
             limits: limits { $0.packetTimeout = .seconds(1) }, metric: .connectionsClosed,
-            reason: "incomplete_packet", logged: ["a packet was not completed in time"]
+            reason: "incomplete_packet", logged: ["the rest of a packet has not arrived"]
         ) { service in
             let peer = try await RawPeer(to: service.server.localAddress)
             for byte in packet().prefix(20) {

@@ -40,7 +40,7 @@ import Testing
                 await happens {
                     counters.value(.connectionsClosed, reason: "incomplete_packet") == count - refused
                 })
-            #expect(await service.lines.show(["a packet was not completed in time", "peer=127.0.1.1:"]))
+            #expect(await service.lines.show(["the rest of a packet has not arrived", "peer=127.0.1.1:"]))
             #expect(await happens { service.server.connectionCount == 1 })
         }
     }

@@ -3,6 +3,7 @@ import BINWire
 import LibC
 import NIOCore
 import NIOPosix
+import Synchronization
 import TestSupport
 import Testing
 
@@ -44,7 +45,21 @@ let anyPort = BINEndpoint(.bin, host: "127.0.0.1", port: 0)
 
 /// A plain TCP connection, for faults that `TCPClient` does not commit.
 struct RawPeer {
+    private final class Recorder: ChannelInboundHandler, Sendable {
+        typealias InboundIn = ByteBuffer
+        let bytes = Mutex<[UInt8]>([])
+
+        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+            let received = Array(buffer: unwrapInboundIn(data))
+            bytes.withLock { $0 += received }
+        }
+    }
+
     let channel: any Channel
+    private let recorder = Recorder()
+
+    /// The bytes that have arrived.
+    var answers: [UInt8] { recorder.bytes.withLock { $0 } }
 
     /// - Parameters:
     ///   - source: The local IP address; nil to let the system choose.
@@ -52,6 +67,7 @@ struct RawPeer {
     init(to address: SocketAddress, from source: String? = nil, reads: Bool = true) async throws {
         var bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelOption(.autoRead, value: reads)
+            .channelInitializer { [recorder] in $0.pipeline.addHandler(recorder) }
         if let source { bootstrap = bootstrap.bind(to: try SocketAddress(ipAddress: source, port: 0)) }
         channel = try await bootstrap.connect(to: address).get()
     }
@@ -111,6 +127,7 @@ func receive(_ count: Int, from inbox: PacketInbox) async -> [(source: Int32, se
     var result: [(source: Int32, sequence: Int32)] = []
     for await batch in inbox {
         batch.forEach { bytes, header in result.append(numbers(bytes, header)) }
+        batch.acknowledge()
         if result.count >= count { break }
     }
     return result

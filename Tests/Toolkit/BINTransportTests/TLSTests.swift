@@ -152,7 +152,7 @@
                     try await client.send(packet(sequence: round))
                     #expect(await receive(1, from: server.packets).map(\.sequence) == [round])
                 }
-                #expect(await lines.show(["connection broke", "CERTIFICATE_VERIFY_FAILED", "peer=127.0.0.1"]))
+                #expect(await lines.show(["TLS has failed", "the peer's certificate", "peer=127.0.0.1"]))
                 #expect(client.counters.value(.connectionsClosed) == 0)
                 running.cancel()
                 try await running.value
@@ -196,7 +196,8 @@
                     while true { try await connection.send(packet()) }
                 }
             }
-            #expect(trustsServer || error?.description.contains("(tls: certificate verify failed)") == true)
+            #expect(
+                trustsServer || error?.description.contains("no chain of valid certificates to a trusted root") == true)
         }
 
         @Test func `unusable TLS options are errors`() async throws {

@@ -78,6 +78,8 @@ import Testing
             damaged[50] ^= 1
             try await sendRaw(damaged, to: to.localAddress)
             try await sendRaw(Array("hello, world, this is not BIN".utf8), to: to.localAddress)
+            try await sendRaw([0x50], to: to.localAddress)
+            // With an empty datagram, a sender only asks whether the port is open.
             try await sendRaw([], to: to.localAddress)
             try await from.send(packet(sequence: 5, framing: .v2_1), to: to.localAddress)
             #expect(await receive(1, from: to.packets).map(\.sequence) == [5])

@@ -1,7 +1,7 @@
 package import BINCluster
 package import BINTransport
 package import BINWire
-import Synchronization
+import Scheduling
 
 package struct OutgoingPacket: Sendable {
     package var bytes: [UInt8]
@@ -18,16 +18,9 @@ package struct OutgoingPacket: Sendable {
 
 /// Produces the packets that a ``PacketDelivery`` sends.
 package protocol PacketSupply {
-    /// Returns the next packet, or nil at the end.
+    /// Returns the next packet, or nil at the end. It may block.
     /// - Throws: ``UnusablePacket`` to skip one packet. Any other error ends the delivery.
     mutating func next() throws -> OutgoingPacket?
-
-    /// Whether ``next()`` never waits for input. Only then may earlier packets wait for the next one, to be sent together.
-    var isImmediate: Bool { get }
-}
-
-extension PacketSupply {
-    package var isImmediate: Bool { false }
 }
 
 /// The reason why a packet is skipped.
@@ -60,23 +53,19 @@ package final class PacketDelivery: Sendable {
         package var leftOut = 0
         /// The reason why packets were lost or sending stopped.
         package var failure: String?
+        /// Whether sending has ended before the input.
+        package var isCutShort = false
         /// Whether there were no packets to send.
         package var isEmpty = false
     }
 
     private let configuration: Configuration
-    private let state = Mutex<(isStopped: Bool, task: Task<Bool, Never>?)>((false, nil))
+    private let isStopped = Published(false)
 
     package init(_ configuration: Configuration) { self.configuration = configuration }
 
     /// Stops sending. Packets that are already queued on the connection are still delivered.
-    package func stop() {
-        let task = state.withLock { state in
-            state.isStopped = true
-            return state.task
-        }
-        task?.cancel()
-    }
+    package func stop() { isStopped.update { $0 = true } }
 
     /// Sends all packets of `supply`, unless ``stop()`` is called, and waits until they are delivered.
     /// - Parameter report: called with the reason for each skipped packet, and with warnings.
@@ -85,43 +74,50 @@ package final class PacketDelivery: Sendable {
         _ supply: sending any PacketSupply, report: @escaping @Sendable (String) -> Void
     ) async throws -> Outcome {
         let feed = PacketFeed(supply, protectsServers: configuration.protectsServers, report)
-        guard let framing = await feed.begin() else {
+        guard let framing = await finishing({ await feed.begin() }, unless: isStopped) else {
             let (leftOut, failure) = await feed.problems
             return Outcome(leftOut: leftOut, failure: failure, isEmpty: true)
         }
-        let route = try await route(framing)
-        var outcome = try await route.run { await self.run(feed, to: route) }
+        // The input may be silent for long, and must not hide that the route has failed.
+        let hasFailed = Published(false)
+        let route = try await route(framing, hasFailed)
+        var outcome = try await route.run { [isStopped] in
+            await finishing({ await finishing({ await feed.send(to: route) }, unless: hasFailed) }, unless: isStopped)
+        }
+        outcome.isCutShort = await feed.hasMore
         let (leftOut, failure) = await feed.problems
         outcome.leftOut = leftOut
         outcome.failure = failure ?? outcome.failure
         return outcome
     }
 
-    private func run(_ feed: PacketFeed, to route: any DeliveryRoute) async -> Bool {
-        let task = Task { await feed.send(to: route) }
-        let isStopped = state.withLock { state in
-            state.task = task
-            return state.isStopped
-        }
-        if isStopped { task.cancel() }
-        return await withTaskCancellationHandler {
-            await task.value
-        } onCancel: {
-            task.cancel()
-        }
-    }
-
-    private func route(_ framing: Framing) async throws(DeliveryFailure) -> any DeliveryRoute {
+    private func route(_ framing: Framing, _ hasFailed: Published<Bool>) async throws(DeliveryFailure)
+        -> any DeliveryRoute
+    {
         do {
             if let member = configuration.member { return try MemberRoute(configuration, member, framing: framing) }
             var sender = configuration.sender
             sender.framing = framing
-            return DirectRoute(
-                framing: framing, outlet: try await sender.outlet { self.state.withLock { $0.isStopped } })
+            var control = OutletControl()
+            control.isStopped = { [isStopped] in isStopped.value }
+            control.onFailure = { hasFailed.update { $0 = true } }
+            return DirectRoute(framing: framing, outlet: try await sender.outlet(control))
         } catch {
             throw DeliveryFailure(description: "cannot send to \(configuration.sender.target): \(SocketFailure(error))")
         }
     }
+}
+
+/// Returns the result of `work`, which is cancelled when a flag is set.
+private func finishing<Result: Sendable>(_ work: @escaping @Sendable () async -> Result, unless flag: Published<Bool>)
+    async -> Result
+{
+    let task = Task(operation: work)
+    async let _ = {
+        try await flag.wait { $0 }
+        task.cancel()
+    }()
+    return await withTaskCancellationHandler(operation: { await task.value }, onCancel: task.cancel)
 }
 
 /// The reason why a ``PacketDelivery`` cannot begin.

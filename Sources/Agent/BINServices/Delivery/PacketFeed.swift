@@ -5,31 +5,34 @@ import Scheduling
 
 /// Sends the packets of a ``PacketSupply`` over a ``DeliveryRoute``, each when it is due.
 actor PacketFeed {
-    private var supply: any PacketSupply
+    private let supply: SupplyReader
     private let report: @Sendable (String) -> Void
     private var upcoming: OutgoingPacket?
     private(set) var problems: (leftOut: Int, failure: String?) = (0, nil)
+    /// Whether the end of the input has not been reached.
+    private(set) var hasMore = true
     private let protectsServers: Bool
     private var crashGuard = CrashGuard()
     private var hasWarned = false
 
     init(_ supply: sending any PacketSupply, protectsServers: Bool, _ report: @escaping @Sendable (String) -> Void) {
-        self.supply = supply
+        self.supply = SupplyReader(supply)
         self.report = report
         self.protectsServers = protectsServers
     }
 
     /// Fetches the first packet and returns its framing; nil if there are no packets.
-    func begin() -> Framing? {
-        advance()
+    func begin() async -> Framing? {
+        await advance()
         return upcoming?.framing
     }
 
-    private func advance() {
+    private func advance() async {
         upcoming = nil
-        while problems.failure == nil {
+        while problems.failure == nil, let item = try? await supply.next() {
             do {
-                upcoming = try supply.next()
+                upcoming = try item.get()
+                hasMore = upcoming != nil
                 return
             } catch let error as UnusablePacket {
                 leaveOut(error.description)
@@ -50,8 +53,8 @@ actor PacketFeed {
                 }
                 if Task.isCancelled { return true }
                 try await send(packet, to: route)
-                if !supply.isImmediate { try await route.flush() }
-                advance()
+                if supply.isDrained { try await route.flush() }
+                await advance()
             }
             try await route.flush()
             return true

@@ -31,7 +31,7 @@ public actor GossipNode: Service, MemberNode {
         /// (GS-35).
         public var memory: String?
         /// Limits on the connections and packets of peers.
-        public var limits = TransportLimits()
+        public var limits = TransportLimits.ofMembers
         /// The maximum number of TCP connections that the node opens. Packets that would need another one are dropped.
         public var streams = 256
         /// Whether a ``ClusterNode`` accepts the TCP connections and passes on the gossip packets (`CoexistingNode`).

@@ -53,7 +53,8 @@ public final class PrometheusRegistry: MetricsFactory, Sendable {
     }
 
     private static func name(_ label: String, _ dimensions: [(String, String)]) -> Name {
-        let pairs = dimensions.map { name, value in
+        // For Prometheus, an empty label is the same as none.
+        let pairs = dimensions.filter { !$1.isEmpty }.map { name, value in
             let escaped = value.flatMap { character -> [Character] in
                 switch character {
                 case "\\": ["\\", "\\"]

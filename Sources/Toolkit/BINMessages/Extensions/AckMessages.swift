@@ -50,3 +50,20 @@ package struct StreamAck: Message {
         try visitor.value64("delivered", &delivered, .plain, "the consumer has handled all packets up to this number")
     }
 }
+
+/// A receiver's request to end the connection (Spec/extensions/ack.md, type 3).
+package struct StreamStop: Message {
+    package static let name: StaticString = "STOP"
+
+    package var reason = Text()
+
+    package init() {}
+
+    package static func identity(in layout: AckLayout) -> MessageIdentity? {
+        layout.identity(type: StreamControl.stopType)
+    }
+
+    package mutating func fields(_ visitor: inout some Visitor, in layout: AckLayout) throws(WireError) {
+        try visitor.text("reason", &reason, .plain, "why the receiver refuses the connection; empty if it is closing")
+    }
+}

@@ -1,11 +1,12 @@
 import BINWire
 import Logging
 import NIOCore
+import Synchronization
 
 /// Tells the sender on an accepted connection how far the consumer has come.
 ///
-/// A sender that begins with OPEN gets ACK packets (Spec/extensions/ack.md). Any other sender can only learn of a loss:
-/// while the consumer lags behind, the end of the process resets the connection instead of closing it.
+/// A sender that begins with OPEN gets ACK packets (Spec/extensions/ack.md). Any other sender gets them only after it has
+/// closed its half, and learns the result from the way in which the ``ConnectionCloser`` ends the connection.
 final class Acknowledger: BatchTap {
     private let channel: any Channel
     private let table: StreamTable
@@ -19,8 +20,14 @@ final class Acknowledger: BatchTap {
     /// The number of the next packet on this connection.
     private var next: UInt64 = 1
     private var lastAck = (number: UInt64(0), time: NIODeadline.distantPast)
-    private var queuedAtLastTick: UInt64 = 0
-    private var resetsAtClose = false
+    private var connection: PacketConnection?
+    private var gauges: BacklogGauges?
+    /// Whether bytes of an incomplete packet have arrived since the last ACK.
+    private var isReceiving = false
+    /// Whether a sender without OPEN may get ACK packets.
+    private var reportsProgress = false
+    private var onHandled: (() -> Void)?
+    private var dropsPackets = false
     private var tick: Scheduled<Void>?
     private var isClosing = false
 
@@ -40,7 +47,7 @@ final class Acknowledger: BatchTap {
         stream?.isAcknowledged == true ? stream?.progress : nil
     }
 
-    var isBusy: Bool { stream.map(\.progress).map { $0.delivered < $0.queued } ?? false }
+    var isBusy: Bool { stream.map { $0.progress.delivered + 1 < next } ?? false }
 
     // MARK: Received packets
 
@@ -48,6 +55,11 @@ final class Acknowledger: BatchTap {
         if stream == nil { begin(with: &batch) }
         // The sender repeats these packets for the next consumer.
         guard let stream, !(isClosing && stream.isAcknowledged) else { return batch.entries.removeAll() }
+        guard !dropsPackets else {
+            batch.entries.removeAll()
+            closing.isLossy.store(true, ordering: .relaxed)
+            return channel.close(promise: nil)
+        }
         batch.receipt = ReceivedStream.Receipt(stream, numbers: next..<next)
     }
 
@@ -56,11 +68,17 @@ final class Acknowledger: BatchTap {
         scheduleTick()
     }
 
+    func passedPartOfPacket() {
+        isReceiving = true
+        scheduleTick()
+    }
+
     private func begin(with batch: inout InboundPackets) {
         let connection = batch.connection
+        self.connection = connection
+        channel.closeFuture.assumeIsolated().whenComplete { _ in self.forget() }
         guard batch.withPacket(at: 0, { StreamControl.isControl($1, $0) }) else {
             stream = ReceivedStream(isAcknowledged: false, host: connection.host)
-            channel.closeFuture.whenComplete { [stream] _ in stream?.setBeforeLastPacket(nil) }
             return
         }
         guard !isClosing, case .open(let id, let confirmed) = batch.withPacket(at: 0, { StreamControl($0, $1) }) else {
@@ -71,15 +89,16 @@ final class Acknowledger: BatchTap {
             return channel.close(promise: nil)
         }
         batch.entries.removeFirst()
-        let (opened, bound) = (
-            table.stream(id, from: connection.host), NIOLoopBound(self, eventLoop: channel.eventLoop)
-        )
-        let delivered = opened.attach(connection.id, confirmed: confirmed) { request in
-            bound.eventLoop.execute { bound.value.obey(request) }
-        }
-        channel.closeFuture.whenComplete { [table, connection = connection.id] _ in
-            opened.detach(connection)
-            table.noteUse(id, of: opened)
+        // A reset could discard the last ACK.
+        channel.setResetsAtClose(false)
+        let opened = table.stream(id, from: connection.host)
+        let missedBefore = opened.missed
+        let delivered = attach(to: opened, as: connection, confirmed: confirmed)
+        channel.closeFuture.whenComplete { [table] _ in table.noteUse(id, of: opened) }
+        connection.missed.store(opened.missed, ordering: .relaxed)
+        if opened.missed > missedBefore {
+            logger.notice(
+                "an earlier listener has got the beginning of this stream", metadata: ["missed": "\(opened.missed)"])
         }
         stream = opened
         next = delivered + 1
@@ -87,11 +106,26 @@ final class Acknowledger: BatchTap {
         scheduleTick()
     }
 
+    private func attach(to stream: ReceivedStream, as connection: PacketConnection, confirmed: UInt64) -> UInt64 {
+        let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)
+        return stream.attach(connection.id, confirmed: confirmed) { request in
+            bound.eventLoop.execute { bound.value.obey(request) }
+        }
+    }
+
+    private func forget() {
+        if let id = connection.take()?.id { stream?.detach(id) }
+        onHandled = nil
+        gauges = nil
+    }
+
     // MARK: Telling the sender
 
     private func obey(_ request: ReceivedStream.Request) {
         switch request {
-        case .acknowledge: acknowledge()
+        case .acknowledge:
+            acknowledge()
+            if !isBusy { onHandled.take()?() }
         case .close:
             isClosing = true
             closing.set(.broken)
@@ -108,6 +142,7 @@ final class Acknowledger: BatchTap {
 
     private func send(_ delivered: UInt64) {
         lastAck = (delivered, channel.eventLoop.now)
+        isReceiving = false
         channel.writeAndFlush(ByteBuffer(bytes: StreamControl.ack(delivered: delivered).packet), promise: nil)
     }
 
@@ -123,41 +158,34 @@ final class Acknowledger: BatchTap {
     private func report() -> Bool {
         guard let stream, channel.isActive else { return false }
         let (queued, delivered) = stream.progress
+        if gauges == nil, let connection { gauges = BacklogGauges(.listener, peer: connection.peer) }
+        gauges?.record(queued: queued, finished: delivered)
+        let pause = channel.eventLoop.now - lastAck.time
         guard stream.isAcknowledged else {
-            if !isClosing { setResetsAtClose(Self.lags(delivered, behind: exchange(&queuedAtLastTick, with: queued))) }
+            let isDue = reportsProgress && delivered > lastAck.number && pause * 2 >= Self.heartbeat
+            if isDue, channel.isWritable { send(delivered) }
             return delivered < queued
         }
-        let isBusy = delivered < queued || isPaused()
-        acknowledge(repeats: isBusy && channel.eventLoop.now >= lastAck.time + Self.heartbeat)
+        let isBusy = delivered < queued || isPaused() || isReceiving
+        acknowledge(repeats: isBusy && pause >= Self.heartbeat)
         return isBusy || lastAck.number < delivered
-    }
-
-    /// The packet that the consumer is handling does not count, because many programs end with their last packet.
-    private static func lags(_ delivered: UInt64, behind queued: UInt64) -> Bool { delivered + 1 < queued }
-
-    private func setResetsAtClose(_ resets: Bool) {
-        guard exchange(&resetsAtClose, with: resets) != resets else { return }
-        channel.setResetsAtClose(resets)
-        stream?.setBeforeLastPacket(nil)
-        guard resets else { return }
-        // A program that exits inside its last packet has lost nothing, and the next tick would come too late.
-        let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)
-        stream?.setBeforeLastPacket { try? await bound.eventLoop.submit { bound.value.setResetsAtClose(false) }.get() }
     }
 
     // MARK: Closing
 
     /// Call this before the connection is closed on purpose. An acknowledged stream then accepts no further packets.
     func prepareToClose() {
-        guard !exchange(&isClosing, with: true) else { return }
-        setResetsAtClose(false)
-        acknowledge()
+        if !exchange(&isClosing, with: true) { acknowledge() }
     }
 
-    /// Whether the end of the consumer would lose packets that the sender will not repeat.
-    var hasUnacknowledgedBacklog: Bool {
-        guard let stream, !stream.isAcknowledged else { return false }
-        let (queued, delivered) = stream.progress
-        return Self.lags(delivered, behind: queued)
+    /// Calls `work` when the consumer has handled all packets of a sender without OPEN. A further packet ends the connection.
+    /// - Parameter reportsProgress: whether to send ACK packets until then (AK-17).
+    func whenHandled(reportsProgress: Bool, _ work: @escaping () -> Void) {
+        dropsPackets = true
+        if let stream, let connection { _ = attach(to: stream, as: connection, confirmed: 0) }
+        guard isBusy else { return work() }
+        self.reportsProgress = reportsProgress
+        lastAck.time = channel.eventLoop.now
+        onHandled = work
     }
 }

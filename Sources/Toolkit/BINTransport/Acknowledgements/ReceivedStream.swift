@@ -9,7 +9,8 @@ final class ReceivedStream: Sendable {
     private struct State {
         var position = StreamPosition()
         var connection: (id: UInt64, tell: @Sendable (Request) -> Void)?
-        var beforeLastPacket: (@Sendable () async -> Void)?
+        /// The number of packets that an earlier listener has got.
+        var missed: UInt64 = 0
     }
 
     /// Whether the sender has asked for acknowledgements.
@@ -25,6 +26,7 @@ final class ReceivedStream: Sendable {
     /// Gives the stream to a new connection, and closes the former one. Returns the number of the last delivered packet.
     func attach(_ id: UInt64, confirmed: UInt64, tell: @escaping @Sendable (Request) -> Void) -> UInt64 {
         let (former, delivered) = state.withLock { state in
+            state.missed += confirmed - min(confirmed, state.position.queued)
             state.position.skip(through: confirmed)
             return (exchange(&state.connection, with: (id, tell)), state.position.delivered)
         }
@@ -36,13 +38,7 @@ final class ReceivedStream: Sendable {
 
     var isAttached: Bool { state.withLock { $0.connection != nil } }
 
-    /// Sets the work that must be done before the consumer begins the last queued packet.
-    func setBeforeLastPacket(_ work: (@Sendable () async -> Void)?) { state.withLock { $0.beforeLastPacket = work } }
-
-    /// Call this before the consumer begins the last packet of a batch.
-    nonisolated(nonsending) func willBeginLastPacket() async {
-        await state.withLock { $0.position.delivered + 1 >= $0.position.queued ? $0.beforeLastPacket : nil }?()
-    }
+    var missed: Int { Int(clamping: state.withLock { $0.missed }) }
 
     /// The place of one batch in its stream.
     struct Receipt: Sendable {

@@ -3,7 +3,7 @@ import Logging
 import NIOCore
 
 /// The sender's end of an acknowledged stream on one connection: sends OPEN, and reads each ACK (Spec/extensions/ack.md).
-final class StreamOpener: BatchTap {
+final class StreamOpener {
     private let channel: any Channel
     private let outbox: Outbox
     private let closing: CloseReasonBox
@@ -47,18 +47,7 @@ final class StreamOpener: BatchTap {
         onAck = { _ in }
     }
 
-    func inspect(_ batch: inout InboundPackets) {
-        let received = batch
-        batch.entries = (0..<received.count).compactMap { index in
-            received.withPacket(at: index) { bytes, header in
-                guard StreamControl.isControl(header, bytes) else { return received.entries[index] }
-                take(StreamControl(bytes, header))
-                return nil
-            }
-        }
-    }
-
-    private func take(_ control: StreamControl?) {
+    func take(_ control: StreamControl?) {
         guard !closing.isSet else { return }
         guard case .ack(let delivered) = control,
             outbox.handle({ $0.acknowledge(through: delivered, resumes: !isOpen, at: .now(), &$1) })

@@ -1,4 +1,5 @@
 import BINWire
+import LibC
 import Logging
 import NIOCore
 import NIOPosix
@@ -50,13 +51,30 @@ final class Connector: Sendable {
                     try channel.closeOnExec()
                     try willConnect(channel)
                     try self.security.addHandlers(to: channel)
-                    try channel.pipeline.syncOperations.addHandler(ConnectedHandler { try self.set(up: $0, closing) })
+                    try channel.pipeline.syncOperations.addHandler(
+                        ConnectedHandler { channel in
+                            guard channel.localAddress == channel.remoteAddress else {
+                                return try self.set(up: channel, closing)
+                            }
+                            closing.set(.broken, because: OwnConnection())
+                            channel.reset()
+                        })
                 }
             }
-        if let local = abandoned ?? configuration.localAddress {
-            return try await bootstrap.bind(to: local).connect(host: endpoint.host, port: endpoint.port).get()
-        }
-        return try await bootstrap.connect(host: endpoint.host, port: endpoint.port).get()
+        let bound = (abandoned ?? configuration.localAddress).map(bootstrap.bind) ?? bootstrap
+        let channel = try await bound.connect(host: endpoint.host, port: endpoint.port).get()
+        // The handlers of a new connection are told after its future.
+        try await channel.eventLoop.submit {}.get()
+        guard !(closing.error is OwnConnection) else { throw IOError(errnoCode: ECONNREFUSED, reason: "connect") }
+        return channel
+    }
+
+    /// If nothing listens on a local port, the system can give that port to the socket, which then connects to itself.
+    private struct OwnConnection: Error {}
+
+    /// Whether a connection counts as open only after the first ACK, or after the TLS handshake.
+    var awaitsOpening: Bool {
+        configuration.acknowledged || (endpoint.transport == .bins && configuration.mode == .failingAtLoss)
     }
 
     /// Adds the handlers that need the addresses of an established connection.
@@ -80,22 +98,26 @@ final class Connector: Sendable {
             watch: PeerWatch(channel, writeTimeout: configuration.writeTimeout, logger: logger), opener: opener,
             closing: closing)
         opener?.onAck = { isFirst in
-            if isFirst {
-                closing.wasAcknowledged.store(true, ordering: .relaxed)
-                self.noteConnected(channel)
-            }
+            if isFirst { self.noteOpened(channel, closing) }
             writer.proceed()
         }
+        if awaitsOpening { writer.onHandshake = { [weak channel] in channel.map { self.noteOpened($0, closing) } } }
+        let reader = PacketReadHandler(
+            intake: intake, connection: connection, framing: configuration.framing, registry: nil,
+            tap: ControlTap(writer.take), closing: closing, logger: logger)
+        writer.isInsideFirstAnswer = { reader.isInsideFirstPacket }
         try security.addIdentityHandler(to: channel, for: connection)
         try channel.pipeline.syncOperations.addHandlers([
-            writer,
-            PacketReadHandler(
-                intake: intake, connection: connection, framing: configuration.framing, registry: nil, tap: opener,
-                closing: closing, logger: logger),
+            writer, reader,
             ErrorHandler.closing(closing) { [logger] in logger.info("connection broke", metadata: ["reason": "\($0)"])
             },
         ])
         opener?.open(stream: stream)
+    }
+
+    private func noteOpened(_ channel: any Channel, _ closing: CloseReasonBox) {
+        closing.wasOpened.store(true, ordering: .relaxed)
+        noteConnected(channel)
     }
 
     /// Reports a connection that can carry packets.

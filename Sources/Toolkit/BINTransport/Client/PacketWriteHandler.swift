@@ -1,10 +1,11 @@
+import BINWire
 import NIOCore
 import Synchronization
 
 /// Writes the packets of an ``Outbox`` to the connection: many per write, and only as fast as the peer reads.
 ///
-/// The connection ends in order only after the peer's host has acknowledged all bytes. Any other end counts as a loss,
-/// unless the peer acknowledges the packets themselves.
+/// The connection ends in order only if the peer has closed its half, and its host has acknowledged all bytes (AK-15). Any
+/// other end counts as a loss, unless the peer acknowledges the packets themselves.
 final class PacketWriteHandler: ChannelDuplexHandler {
     typealias InboundIn = Never
     typealias OutboundIn = Never
@@ -17,7 +18,10 @@ final class PacketWriteHandler: ChannelDuplexHandler {
         /// Packets stay in the queue until the TLS handshake has succeeded, and until the first ACK.
         case opening
         case writing
+        /// The written bytes are on their way to the peer's host.
         case ending
+        /// This half is closed, and the peer's consumer handles the last packets.
+        case awaitingPeer
         case ended
     }
 
@@ -38,6 +42,15 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     private var peerHasClosed = false
     /// Whether the peer's host had all bytes when the connection began to close.
     private var isSettled = false
+    /// Whether the end waits for the peer to close its half. A member repairs losses by itself, and must stop at once.
+    private var awaitsPeer: Bool
+    private let endTimer: StallTimer
+    /// The number in the latest ACK of a peer that has got no OPEN.
+    private var handled: UInt64 = 0
+    /// Called after the TLS handshake, unless the stream is acknowledged.
+    var onHandshake: () -> Void = {}
+    /// Returns whether the peer has sent bytes, but no whole packet.
+    var isInsideFirstAnswer: () -> Bool = { false }
 
     init(
         outbox: Outbox, configuration: TCPClient.Configuration, awaitsHandshake: Bool, watch: PeerWatch,
@@ -47,6 +60,8 @@ final class PacketWriteHandler: ChannelDuplexHandler {
         self.watch = watch
         self.opener = opener
         self.closing = closing
+        awaitsPeer = opener == nil && configuration.mode != .perConnection
+        endTimer = StallTimer(limit: configuration.drainTimeout)
         phase = opener == nil && !awaitsHandshake ? .writing : .opening
         if let compression = configuration.compression {
             compressor = PacketCompressor(compression, maximumLength: configuration.limits.maximumPacketLength)
@@ -67,6 +82,8 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     func handlerRemoved(context: ChannelHandlerContext) {
         watch.stop()
         opener?.stop()
+        endTimer.cancel()
+        isInsideFirstAnswer = { false }
         nextPump.take()?.task.cancel()
         self.context = nil
     }
@@ -91,21 +108,41 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case ChannelEvent.inputClosed = event {
             peerHasClosed = true
+            if isInsideFirstAnswer() { closing.set(.framing) }
+            if phase == .awaitingPeer { phase = .ended }
             // A listener that closes in order goes on reading, so the written bytes can still arrive.
             if opener == nil, phase == .writing || phase == .ending { end() } else { context.close(promise: nil) }
         } else if event is Ending {
             closing.set(.shutdown)
+            awaitsPeer = false
             end()
         } else {
             if opener == nil, StreamSecurity.endsHandshake(event) {
+                onHandshake()
                 context.eventLoop.assumeIsolated().execute(proceed)
             }
             context.fireUserInboundEventTriggered(event)
         }
     }
 
+    /// Takes a packet of ext-ack from the peer; nil stands for an invalid one.
+    func take(_ control: StreamControl?) {
+        switch control {
+        case .stop(reason: "")?: if opener == nil { end() }
+        case .stop(let reason)?:
+            closing.set(.broken, because: PeerRefusal(reason))
+            context?.channel.close(promise: nil)
+        case .ack(let number)? where opener == nil:
+            guard number > handled else { return }
+            handled = number
+            endTimer.reset()
+            take(.progress)
+        default: opener?.take(control)
+        }
+    }
+
     private func end() {
-        guard phase != .ended else { return }
+        guard phase != .ended, phase != .awaitingPeer else { return }
         phase = .ending
         if opener == nil { watch.hurry() } else { take(.settled) }
     }
@@ -117,7 +154,7 @@ final class PacketWriteHandler: ChannelDuplexHandler {
         case .settled where phase == .ending:
             phase = .ended
             isSettled = true
-            guard peerHasClosed else { return channel.closeGently() }
+            guard peerHasClosed else { return awaitsPeer && hasWritten ? awaitPeer(channel) : channel.closeGently() }
             closing.set(.peer)
             channel.close(promise: nil)
         case .settled: break
@@ -127,9 +164,18 @@ final class PacketWriteHandler: ChannelDuplexHandler {
         }
     }
 
+    private func awaitPeer(_ channel: any Channel) {
+        phase = .awaitingPeer
+        channel.close(mode: .output, promise: nil)
+        endTimer.start(on: channel.eventLoop) {
+            self.closing.set(.shutdown)
+            channel.close(promise: nil)
+        }
+    }
+
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
-        if mode == .all, exchange(&phase, with: .ended) != .ended {
-            isSettled = watch.isSettled
+        if mode == .all, phase != .ended {
+            isSettled = exchange(&phase, with: .ended) != .awaitingPeer && watch.isSettled
             // Bytes that the system still holds could arrive after those of the next connection.
             // After a shutdown, no connection follows.
             if hasWritten, !isSettled, closing.value != .shutdown { context.channel.reset() }
@@ -138,9 +184,14 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        phase = .ended
+        // After this half is closed, SwiftNIO reports the end of the other one only here. A reset has set a reason.
+        if exchange(&phase, with: .ended) == .awaitingPeer {
+            isSettled = !isInsideFirstAnswer() && closing.error == nil
+            if isInsideFirstAnswer() { closing.set(.framing) }
+        }
         outbox.endWrites(written)
-        if opener == nil, hasWritten, !isSettled || closing.value == .broken {
+        let mayHaveLost = hasWritten && (!isSettled || closing.value == .broken)
+        if opener == nil, mayHaveLost || closing.value == .framing {
             closing.set(.broken)
             closing.isLossy.store(true, ordering: .relaxed)
         }

@@ -68,6 +68,8 @@ struct SendQueue: Sendable {
 
     /// Whether no packet needs a connection any more.
     var isEmpty: Bool { keepsWritten ? confirmedThrough == lastNumber : packets == 0 && writing.isEmpty }
+    /// Every packet up to this number has left the queue.
+    var finishedThrough: UInt64 { keepsWritten ? confirmedThrough : writtenThrough }
     var awaitsConfirmation: Bool { begunThrough > confirmedThrough }
     var hasWritablePackets: Bool { packets > 0 && unconfirmedBytes < Self.maximumUnconfirmed }
     /// Whether no write is in progress.

@@ -1,20 +1,26 @@
 import BINWire
 import Logging
+import ServiceLifecycle
 import Synchronization
 
 /// Sends the packets of a ``PacketSender`` over TCP or TLS.
 final class StreamOutlet: PacketOutlet {
     private let sender: PacketSender
-    private let isStopped: @Sendable () -> Bool
+    private let control: OutletControl
     private let client: TCPClient
 
-    init(_ sender: PacketSender, isStopped: @escaping @Sendable () -> Bool) throws {
+    init(_ sender: PacketSender, _ control: OutletControl) throws {
         self.sender = sender
-        self.isStopped = isStopped
+        self.control = control
         var configuration = TCPClient.Configuration()
         configuration.framing = sender.framing
         configuration.compression = sender.compression
         configuration.mode = sender.acknowledged ? .acknowledged : .failingAtLoss
+        if let silence = sender.singleConnection {
+            configuration.mode = .perConnection
+            configuration.reconnects = false
+            configuration.limits.idleTimeout = silence
+        }
         configuration.localAddress = sender.source
         configuration.writeTimeout = sender.writeTimeout
         configuration.drainTimeout = sender.drainTimeout
@@ -28,16 +34,19 @@ final class StreamOutlet: PacketOutlet {
     }
 
     var counters: TransportCounters { client.counters }
+    var repliesInbox: PacketInbox { client.packets }
     var deliveredCount: Int { Int(client.confirmedThrough) }
 
     nonisolated(nonsending) func run(_ feed: nonisolated(nonsending) () async -> Void) async -> OutletReport {
-        // Discards packets from the peer. If they stayed unread, its send buffer could fill up and block it.
-        client.packets.finish()
         async let failure = failureOfClient()
         async let watching = watch()
         await feed()
+        // Unread replies would keep the end of the connection from being read.
+        client.packets.finish()
         // After a loss, waiting for the receiver's return would only delay the error.
-        if client.firstLoss.withLock({ $0 }) != nil, !client.isConnected { client.abort() } else { client.shutdown() }
+        let isLost = client.firstLoss.withLock({ $0 }) != nil && !client.isConnected
+        if isLost || sender.singleConnection != nil { client.abort() } else { client.shutdown() }
+        async let _ = limitShutdown()
         var (report, last) = await (watching, failure)
         if let cause = report.failure, sender.acknowledged, report.lost > 0 {
             let failure = cause.prefixed("\(report.lost) of the packets were not acknowledged")
@@ -51,8 +60,17 @@ final class StreamOutlet: PacketOutlet {
         return report
     }
 
+    /// Ends the client when a graceful shutdown has waited long enough, even if the receiver still makes progress.
+    private func limitShutdown() async {
+        do {
+            try await gracefulShutdown()
+            try await Task.sleep(for: sender.drainTimeout)
+            client.abort()
+        } catch {}
+    }
+
     private func failureOfClient() async -> TransportError? {
-        do { try await client.run() } catch SendError.failed(let reason) { return reason } catch {
+        do { try await client.serve() } catch SendError.failed(let reason) { return reason } catch {
             return TransportError(error)
         }
         return nil
@@ -61,14 +79,21 @@ final class StreamOutlet: PacketOutlet {
     /// Records lost packets and connection errors. Gives up if no connection works in time.
     private func watch() async -> OutletReport {
         var report = OutletReport()
-        func note(_ reason: TransportError?) { report.failure = report.failure ?? reason }
+        func note(_ reason: TransportError?) {
+            report.failure = report.failure ?? reason
+            control.onFailure()
+        }
         var deadline = ContinuousClock.now + sender.connectTimeout
         var confirmedBefore: UInt64?
         for await event in client.events {
             sender.onEvent?(event)
             switch event {
             case .connectFailed(_, let retryIn):
-                guard ContinuousClock.now + retryIn >= deadline || isStopped() else { continue }
+                // Without packets, a receiver that is away costs nothing. Its time begins with the next packet.
+                if confirmedBefore != nil, client.outbox.read({ $0.queue.isEmpty }) {
+                    deadline = .now + retryIn + sender.drainTimeout
+                }
+                guard ContinuousClock.now + retryIn >= deadline || control.isStopped() else { continue }
                 note(client.connectFailure.withLock { $0 }?.prefixed("cannot connect to \(sender.target)"))
                 client.abort()
             case .lost(let range, _): report.lost += range.count
@@ -86,8 +111,8 @@ final class StreamOutlet: PacketOutlet {
                     note(TransportError(.packetsLost, "\(sender.target) \(fault)"))
                     client.abort()
                 }
-                // Retrying is useless after a TLS error: the peer would refuse the same certificate again.
-                if reason == .tls { client.abort() }
+                // Another attempt would meet the same certificate, or the same protocol.
+                if reason == .tls || (reason == .framing && !sender.acknowledged) { client.abort() }
             case .connected, .confirmationWanted: break
             }
         }

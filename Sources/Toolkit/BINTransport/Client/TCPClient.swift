@@ -44,12 +44,14 @@ public final class TCPClient: Service {
             set { mode = newValue ? .acknowledged : .reportingLosses }
         }
         package var mode = DeliveryMode.reportingLosses
+        /// Whether to go on after the first connection has ended or has failed. Otherwise, ``TCPClient/run()`` throws why.
+        var reconnects = true
         public var backoff = Backoff()
         public var connectTimeout: Duration = .seconds(5)
         /// How long the peer may leave data unread before the connection is closed. Nil waits for as long as the peer's
         /// host answers, because TCP cannot tell a slow reader from one that has stopped.
         public var writeTimeout: Duration?
-        /// The time without progress after which a graceful shutdown stops connecting and sending the queue.
+        /// The time without progress after which a graceful shutdown stops connecting, sending the queue and waiting for the peer.
         public var drainTimeout: Duration = .seconds(2)
         /// Limits on what the peer sends. By default there is no idle timeout.
         public var limits: TransportLimits
@@ -112,7 +114,9 @@ public final class TCPClient: Service {
         self.packets = inbox ?? PacketInbox()
         self.ownsInbox = inbox == nil
         self.eventLoopGroup = eventLoopGroup
-        self.counters = TransportCounters(transport: endpoint.transport == .bins ? "tls" : "tcp")
+        self.counters = TransportCounters(
+            transport: endpoint.transport == .bins ? "tls" : "tcp",
+            peer: configuration.mode == .perConnection ? "" : "\(HostAndPort(endpoint.host, endpoint.port))")
         self.outbox = Outbox(configuration, events: events, counters: counters)
         self.connector = try Connector(
             to: endpoint, configuration, outbox: outbox, inbox: packets, events: events, counters: counters)
@@ -164,17 +168,20 @@ public final class TCPClient: Service {
     package var writtenThrough: UInt64 { outbox.read { $0.queue.writtenThrough } }
 
     /// Connects, sends and receives until the task is cancelled. A graceful shutdown first sends the queue, and waits
-    /// until the peer's host has it, or until the peer has acknowledged it. See ``Configuration/drainTimeout``.
+    /// until the peer has closed its half of the connection, or has acknowledged all packets. See ``Configuration/drainTimeout``.
     /// - Throws: ``SendError/failed(_:)`` if a shutdown could not deliver all packets. Cancellation discards them without an error.
     public func run() async throws {
+        try await withGracefulShutdownHandler(operation: serve, onGracefulShutdown: shutdown)
+    }
+
+    /// Like ``run()``, but a graceful shutdown has no effect.
+    func serve() async throws {
+        let sampling = sampleBacklog()
+        defer { sampling?.cancel() }
         isRunning.store(true, ordering: .sequentiallyConsistent)
         if stop.isSet { limitDraining() }
         let (failure, loss) = await withTaskCancellationHandler {
-            await withGracefulShutdownHandler {
-                await keepConnected()
-            } onGracefulShutdown: {
-                self.shutdown()
-            }
+            await keepConnected()
         } onCancel: {
             abort()
         }
@@ -182,12 +189,23 @@ public final class TCPClient: Service {
         events.finish()
         if ownsInbox { packets.finish() }
         guard !Task.isCancelled else { return }
+        if !configuration.reconnects, let failure { throw SendError.failed(failure) }
         if unsent > 0 {
             let fate = configuration.acknowledged ? "were not acknowledged" : "stayed in the queue"
             let reason = failure ?? TransportError(.packetsLost, "the peer did not take them in time")
             throw SendError.failed(reason.prefixed("\(unsent) of the packets for \(endpoint) \(fate)"))
         }
         if let loss { throw SendError.failed(loss) }
+    }
+
+    /// Records the gauges each second. Members have metrics of their own.
+    private func sampleBacklog() -> RepeatedTask? {
+        guard configuration.mode != .perConnection else { return nil }
+        let gauges = BacklogGauges(.sender, peer: "\(HostAndPort(endpoint.host, endpoint.port))")
+        return eventLoopGroup.any().scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(1)) { [outbox] _ in
+            let (queued, finished) = outbox.read { ($0.queue.lastNumber, $0.queue.finishedThrough) }
+            gauges.record(queued: queued, finished: finished)
+        }
     }
 
     /// Refuses further packets. ``run()`` sends the queue, connecting first if necessary, and then ends. Wait for it.
@@ -263,9 +281,10 @@ public final class TCPClient: Service {
                     if !self.hasWork { throw CancellationError() }
                 }
                 let (local, began) = (channel.localAddress, ContinuousClock.now)
-                if !configuration.acknowledged { connector.noteConnected(channel) }
+                if !connector.awaitsOpening { connector.noteConnected(channel) }
                 try? await channel.closeFuture.get()
                 failure = try noteEnd(closing)
+                guard configuration.reconnects else { return (failure ?? closing.end(of: endpoint), nil) }
                 if stop.isSet { loss = loss ?? failure }
                 let isAbandoned =
                     failure != nil && closing.value == .writeTimeout && configuration.mode != .perConnection
@@ -276,6 +295,7 @@ public final class TCPClient: Service {
             } catch {
                 noteFailedAttempt()
                 let reason = TransportError(error)
+                guard configuration.reconnects else { return (reason.prefixed("cannot connect to \(endpoint)"), nil) }
                 // Only a peer that stays out of reach can still have the former connection.
                 if reason.code != .unreachable { abandoned = nil }
                 if reason.code == .acknowledgementsUnsupported { failure = reason }
@@ -301,11 +321,9 @@ public final class TCPClient: Service {
     }
 
     /// Reports the end of a connection. Returns an error if it may have lost packets.
-    /// - Throws: an error if an acknowledged sender got no acknowledgement on this connection.
+    /// - Throws: an error if the connection has never been open, so that it counts as a failed attempt.
     private func noteEnd(_ closing: CloseReasonBox) throws(TransportError) -> TransportError? {
-        if configuration.acknowledged, !closing.wasAcknowledged.load(ordering: .relaxed), closing.value != .tls {
-            throw TransportError(.acknowledgementsUnsupported, closing.value.lackOfAcknowledgements)
-        }
+        if let failure = failureToOpen(closing) { throw failure }
         let reason = stop.isSet && closing.value == .peer ? .shutdown : closing.value
         let loss = closing.loss(to: endpoint)
         firstLoss.withLock { $0 = $0 ?? loss }
@@ -315,6 +333,20 @@ public final class TCPClient: Service {
         counters.add(.connectionsClosed, reason: reason.rawValue)
         logger.info("disconnected", metadata: ["reason": "\(reason.rawValue)"])
         return loss
+    }
+
+    private func failureToOpen(_ closing: CloseReasonBox) -> TransportError? {
+        guard connector.awaitsOpening, !closing.wasOpened.load(ordering: .relaxed), closing.value != .tls else {
+            return nil
+        }
+        if let refusal = closing.error as? PeerRefusal {
+            return TransportError(.connectionRefused, refusal.description)
+        }
+        guard !configuration.acknowledged else {
+            return TransportError(.acknowledgementsUnsupported, closing.value.lackOfAcknowledgements)
+        }
+        let causes = "it may be restarting, have reached a limit of connections, or not speak TLS"
+        return TransportError(.tlsFailed, "the peer has not finished the TLS handshake; \(causes)")
     }
 
     /// Uses a channel of the caller in the place of a socket, until it is closed. Fuzz targets call this instead of ``run()``.

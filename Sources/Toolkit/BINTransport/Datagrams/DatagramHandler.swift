@@ -129,6 +129,8 @@ final class DatagramHandler: ChannelDuplexHandler {
 
     private func receive(_ datagram: RawSpan, from peer: SocketAddress, _ context: ChannelHandlerContext) {
         received += 1
+        // Senders use an empty datagram to learn at which address of a name a receiver listens.
+        guard !datagram.isEmpty else { return }
         let header: PacketHeader
         do throws(WireError) {
             header = try PacketHeader(datagram: datagram, framing: framing(of: datagram))

@@ -30,6 +30,10 @@ public final class UDPTransport: Service {
         public var unsentBytes = 8 << 20
         /// The maximum number of peers that are remembered with their packet rates. Beyond it, all are forgotten.
         public var trackedAddresses = 4096
+        /// Whether a socket at `[::]` leaves IPv4 to another one; nil for the setting of the system.
+        var isIPv6Only: Bool?
+        /// The dimension `peer` of the metrics.
+        var peer = ""
         public var logger = Logger(label: "bin.udp")
 
         public init() {
@@ -75,7 +79,7 @@ public final class UDPTransport: Service {
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) async throws -> UDPTransport {
         guard endpoint.transport == .udp else { throw TransportError.wrongTransport(endpoint) }
-        let counters = TransportCounters(transport: "udp")
+        let counters = TransportCounters(transport: "udp", peer: configuration.peer)
         let packets = inbox ?? PacketInbox()
         let sender = DatagramSender(configuration, counters: counters)
         let channel = try await bootstrap(on: eventLoopGroup, configuration, packets, sender, counters)
@@ -118,6 +122,7 @@ public final class UDPTransport: Service {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
+                    try channel.setIPv6Only(configuration.isIPv6Only)
                     try channel.pipeline.syncOperations.addHandler(
                         DatagramHandler(
                             inbox: packets, configuration: configuration, sender: sender, counters: counters))
@@ -141,7 +146,12 @@ public final class UDPTransport: Service {
 
     /// Receives until the task is cancelled, ``close()`` is called or a graceful shutdown begins.
     public func run() async throws {
-        try await withClosing(close) { try await receive() }
+        try await withGracefulShutdownHandler(operation: serve, onGracefulShutdown: close)
+    }
+
+    /// Like ``run()``, but a graceful shutdown has no effect.
+    func serve() async throws {
+        try await withTaskCancellationHandler(operation: receive, onCancel: close)
         if ownsInbox { packets.finish() }
         try await flush()
     }

@@ -6,12 +6,17 @@ protocol BatchTap: AnyObject {
     /// Called with the number of packets that the inbox was given. An envelope counts as the packets in it.
     func passed(_ packets: Int)
 
+    /// Called after a read that has ended inside a packet.
+    func passedPartOfPacket()
+
     /// Whether the connection is in use although nothing arrives.
     var isBusy: Bool { get }
 }
 
 extension BatchTap {
     func passed(_ packets: Int) {}
+
+    func passedPartOfPacket() {}
 
     var isBusy: Bool { false }
 }

@@ -35,18 +35,44 @@ public final class PacketInbox: AsyncSequence, Sendable {
         var finished = false
         /// The time from which connections may let packets gather.
         var gathersFrom = NIODeadline.distantFuture
+        /// The number of readers; nil unless reading is optional.
+        var readers: Int?
+        var hasOverflowed = false
     }
 
     /// The maximum memory of unread batches from all connections, in bytes.
     public let maximumUnreadBytes: Int
+    /// Whether a batch counts as handled when its consumer asks for the next one.
+    private let acknowledgesByItself: Bool
     private let state = Mutex(State())
 
-    public init(maximumUnreadBytes: Int = 64 << 20) {
-        self.maximumUnreadBytes = maximumUnreadBytes
+    public convenience init(maximumUnreadBytes: Int = 64 << 20) {
+        self.init(maximumUnreadBytes: maximumUnreadBytes, acknowledgesByItself: false)
     }
+
+    init(maximumUnreadBytes: Int = 64 << 20, acknowledgesByItself: Bool) {
+        self.maximumUnreadBytes = maximumUnreadBytes
+        self.acknowledgesByItself = acknowledgesByItself
+    }
+
+    /// Adds a number to the readers of an inbox that need not be read. Without readers, such an inbox ends when it is full.
+    func addReaders(_ count: Int) {
+        let isBlocking = state.withLock { state in
+            state.readers = (state.readers ?? 0) + count
+            if state.readers == 0, !state.paused.isEmpty { state.hasOverflowed = true }
+            return state.hasOverflowed
+        }
+        if isBlocking { finish() }
+    }
+
+    /// Whether the inbox has ended because it was full and had no reader.
+    var hasOverflowed: Bool { state.withLock { $0.hasOverflowed } }
 
     /// The memory of unread batches, in bytes.
     package var unreadBytes: Int { state.withLock { $0.unreadBytes } }
+
+    /// Whether a source must wait before it adds a batch.
+    var isFull: Bool { state.withLock { !$0.finished && $0.unreadBytes > maximumUnreadBytes } }
 
     /// The number of unread packets whose senders will not repeat them.
     var unacknowledgedPackets: Int { state.withLock { $0.batches.unacknowledgedPackets } }
@@ -96,6 +122,12 @@ public final class PacketInbox: AsyncSequence, Sendable {
 
     /// Adds packets that follow each other, and wakes a consumer. A simulated network uses this in the place of a socket.
     package func deliver(_ packets: [UInt8], framing: Framing, from connection: PacketConnection) {
+        deliver(packets, framing: framing, from: connection, receipt: nil)
+    }
+
+    func deliver(
+        _ packets: [UInt8], framing: Framing, from connection: PacketConnection, receipt: ReceivedStream.Receipt?
+    ) {
         var splitter = StreamSplitter(framing: framing)
         var entries: [InboundPackets.Entry] = []
         var position = 0
@@ -103,7 +135,9 @@ public final class PacketInbox: AsyncSequence, Sendable {
             entries.append(InboundPackets.Entry(header: frame.header, start: start))
         }
         guard !entries.isEmpty else { return }
-        _ = deliver(InboundPackets(connection: connection, buffer: ByteBuffer(bytes: packets), entries: entries))
+        var batch = InboundPackets(connection: connection, buffer: ByteBuffer(bytes: packets), entries: entries)
+        batch.receipt = receipt
+        _ = deliver(batch)
         wakeConsumers()
     }
 
@@ -124,6 +158,11 @@ public final class PacketInbox: AsyncSequence, Sendable {
                 source.unreadPackets += batch.count
                 over = over || source.isFull
                 state.sources[id] = source
+            }
+            if over, state.readers == 0 {
+                state.hasOverflowed = true
+                state.finished = true
+                return true
             }
             if over { state.paused.insert(id) }
             return !over
@@ -179,7 +218,7 @@ public final class PacketInbox: AsyncSequence, Sendable {
         return nil
     }
 
-    fileprivate nonisolated(nonsending) func next() async -> InboundPackets? {
+    nonisolated(nonsending) func next() async -> InboundPackets? {
         while !Task.isCancelled {
             if let batch = poll() { return batch }
             guard let batch = await waitForBatch() else { return nil }
@@ -228,12 +267,17 @@ public final class PacketInbox: AsyncSequence, Sendable {
     /// Iterates over the batches and ends after the inbox is finished or the task is cancelled.
     public struct AsyncIterator: AsyncIteratorProtocol {
         let inbox: PacketInbox
+        var unacknowledged: ReceivedStream.Receipt?
 
-        public nonisolated(nonsending) mutating func next() async -> InboundPackets? { await inbox.next() }
-
-        public mutating func next(isolation actor: isolated (any Actor)?) async -> InboundPackets? {
-            await inbox.next()
+        public nonisolated(nonsending) mutating func next() async -> InboundPackets? {
+            // A cancelled consumer may have skipped the rest of its batch.
+            if let receipt = unacknowledged.take(), !Task.isCancelled { receipt.finish(first: receipt.numbers.count) }
+            let batch = await inbox.next()
+            if inbox.acknowledgesByItself { unacknowledged = batch?.receipt }
+            return batch
         }
+
+        public mutating func next(isolation actor: isolated (any Actor)?) async -> InboundPackets? { await next() }
     }
 
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(inbox: self) }

@@ -26,7 +26,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private var isGathering = false
     private var readHeldBack = false
     private let idleTimer: StallTimer
-    private var packetTask: Scheduled<Void>?
+    private let packetTimer: StallTimer
     private var failed = false
 
     init(
@@ -44,6 +44,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
         self.splitter = StreamSplitter(framing: framing, maximumLength: intake.limits.maximumPacketLength)
         self.probe = detectsFraming ? FramingProbe() : nil
         self.idleTimer = StallTimer(limit: intake.limits.idleTimeout)
+        self.packetTimer = StallTimer(limit: intake.limits.packetTimeout)
     }
 
     private var inbox: PacketInbox { intake.inbox }
@@ -52,6 +53,11 @@ final class PacketReadHandler: ChannelDuplexHandler {
 
     /// The number of buffered bytes of an incomplete packet.
     var pendingBytes: Int { probe?.pendingBytes ?? splitter.pendingBytes }
+
+    var isInsideFirstPacket: Bool { pendingBytes > 0 && splitter.packetOffset == 0 }
+
+    /// The framing of the peer; until it is detected, that of the configuration.
+    var framing: Framing { splitter.framing }
 
     /// Whether a limit keeps the connection from being read.
     var isPaused: Bool { unreadFull || rateExceeded }
@@ -73,7 +79,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
         inbox.wakeConsumers()
         inbox.unregister(connection.id)
         idleTimer.cancel()
-        packetTask?.cancel()
+        packetTimer.cancel()
         self.context = nil
     }
 
@@ -115,6 +121,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
             }
             charge(packets, context)
         }
+        if pendingBytes > 0 { tap?.passedPartOfPacket() }
         if let refusal { refuse(refusal, context) } else { watchPacket(context) }
     }
 
@@ -133,7 +140,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
                 "reason": "\(error.code)",
                 "offset": "\(splitter.packetOffset + UInt64(error.offset))",
             ])
-        closing.set(.framing)
+        closing.set(.framing, because: error)
         context.close(promise: nil)
     }
 
@@ -173,8 +180,6 @@ final class PacketReadHandler: ChannelDuplexHandler {
         readHeldBack = false
         idleTimer.reset()
         // The rest of a packet could not arrive meanwhile, so its time begins anew.
-        packetTask?.cancel()
-        packetTask = nil
         watchPacket(context)
         context.read()
     }
@@ -192,24 +197,17 @@ final class PacketReadHandler: ChannelDuplexHandler {
         }
     }
 
-    /// Limits the time until the current packet is complete, unless a timer is already running.
+    /// Limits the time until the next byte of an incomplete packet.
     private func watchPacket(_ context: ChannelHandlerContext) {
-        guard packetTask == nil, pendingBytes > 0 else { return }
-        let offset = splitter.packetOffset
-        packetTask = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.packetTimeout)) {
-            self.checkPacket(startedAt: offset)
+        guard pendingBytes > 0 else { return }
+        packetTimer.start(on: context.eventLoop, isPending: { !self.failed && self.pendingBytes > 0 && !self.isPaused })
+        {
+            self.logger.notice(
+                "closing the connection: the rest of a packet has not arrived",
+                metadata: ["offset": "\(self.splitter.packetOffset)", "pending": "\(self.pendingBytes)"])
+            self.closing.set(.incompletePacket)
+            self.context?.close(promise: nil)
         }
-    }
-
-    private func checkPacket(startedAt offset: UInt64) {
-        packetTask = nil
-        guard let context, !failed, pendingBytes > 0 else { return }
-        guard splitter.packetOffset == offset, !isPaused else { return watchPacket(context) }
-        logger.notice(
-            "closing the connection: a packet was not completed in time",
-            metadata: ["offset": "\(offset)", "pending": "\(pendingBytes)"])
-        closing.set(.incompletePacket)
-        context.close(promise: nil)
     }
 }
 

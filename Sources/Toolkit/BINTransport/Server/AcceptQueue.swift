@@ -16,7 +16,7 @@ final class AcceptQueue: ChannelDuplexHandler {
     private struct Host {
         var latestStart: EventLoopFuture<Void>
         var count = 0
-        /// The closing of those that have ended, by their ids.
+        /// For those that have ended, the time at which they are read to their end.
         var ended: [UInt64: EventLoopFuture<Void>] = [:]
     }
 
@@ -24,7 +24,7 @@ final class AcceptQueue: ChannelDuplexHandler {
     private let timeout: TimeAmount
     private let onCutOff: () -> Void
     private let ended = EndedSockets()
-    private var connections: [UInt64: (channel: any Channel, host: IPAddress)] = [:]
+    private var connections: [UInt64: (channel: any Channel, host: IPAddress, isRead: EventLoopFuture<Void>)] = [:]
     private var hosts: [IPAddress: Host] = [:]
     private var lastID: UInt64 = 0
     private var isClosing = false
@@ -58,11 +58,15 @@ final class AcceptQueue: ChannelDuplexHandler {
         guard let host = connection.remoteAddress.map({ IPAddress($0) }) else { return context.fireChannelRead(data) }
         lastID += 1
         let (id, loop) = (lastID, context.eventLoop)
-        connections[id] = (connection, host)
+        let isRead = loop.makePromise(of: Void.self)
+        connections[id] = (connection, host, isRead.futureResult)
         let previous = hosts[host]?.latestStart ?? loop.makeSucceededVoidFuture()
         let start = previous.assumeIsolated().flatMap { self.endsOfEarlierConnections(of: host, on: loop) }
             .flatMap { [ended] in
-                connection.eventLoop.submit { ended.watch(connection, as: id) }.recover { _ in }.hop(to: loop)
+                connection.eventLoop.submit {
+                    ended.watch(connection, as: id)
+                    try connection.pipeline.syncOperations.addHandler(EndOfInput { isRead.succeed() })
+                }.recover { _ in }.hop(to: loop)
             }
             .map {
                 if context.channel.isActive { context.fireChannelRead(data) } else { connection.close(promise: nil) }
@@ -70,6 +74,7 @@ final class AcceptQueue: ChannelDuplexHandler {
         hosts[host, default: Host(latestStart: start)].count += 1
         hosts[host]?.latestStart = start
         connection.closeFuture.hop(to: loop).assumeIsolated().whenComplete { _ in
+            isRead.succeed()
             self.connections[id] = nil
             self.hosts[host]?.ended[id] = nil
             self.hosts[host]?.count -= 1
@@ -80,7 +85,7 @@ final class AcceptQueue: ChannelDuplexHandler {
     /// Returns when the connections of a host that have ended by now are read to their end.
     private func endsOfEarlierConnections(of host: IPAddress, on loop: any EventLoop) -> EventLoopFuture<Void> {
         for id in ended.take() {
-            if let (channel, owner) = connections[id] { hosts[owner]?.ended[id] = channel.closeFuture }
+            if let (_, owner, isRead) = connections[id] { hosts[owner]?.ended[id] = isRead }
         }
         return .andAllComplete(hosts[host].map { Array($0.ended.values) } ?? [], on: loop)
     }

@@ -6,6 +6,14 @@ final class ConnectionRegistry: Sendable {
     enum Refusal: String {
         case total = "total_limit"
         case address = "address_limit"
+
+        /// The reason for the peer and for the log.
+        func explanation(_ limits: TransportLimits) -> String {
+            switch self {
+            case .total: "it is closing, or has reached its limit of \(limits.connections) connections"
+            case .address: "it has reached its limit of \(limits.connectionsPerAddress) connections per address"
+            }
+        }
     }
 
     private struct Peer {
@@ -43,9 +51,11 @@ final class ConnectionRegistry: Sendable {
         }
     }
 
-    func leave(_ connection: AnswerWriter, address: IPAddress) {
+    func leave(_ connection: AnswerWriter) { state.withLock { $0.open[ObjectIdentifier(connection)] = nil } }
+
+    /// Call this when a connection can bring no further packets. While it waits for the consumer, its host may open another.
+    func endInput(from address: IPAddress) {
         state.withLock { state in
-            guard state.open.removeValue(forKey: ObjectIdentifier(connection)) != nil else { return }
             guard var peer = state.peers[address.hostPrefix] else { return }
             peer.connections -= 1
             state.peers[address.hostPrefix] = peer.connections > 0 ? peer : nil

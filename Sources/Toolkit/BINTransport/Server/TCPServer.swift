@@ -25,13 +25,15 @@ public final class TCPServer: Service {
         /// Whether to detect the framing of each peer from its first bytes. Answers always use ``framing``.
         public var detectsFraming = false
         public var limits = TransportLimits()
-        /// Whether senders may ask for acknowledged delivery. The consumer must then call
-        /// ``InboundPackets/acknowledge(first:)`` for each batch. ``PacketListener/receive(_:)`` does both by itself.
+        /// Whether senders learn what the consumer has handled, with or without acknowledged delivery. The consumer must then
+        /// call ``InboundPackets/acknowledge(first:)`` for each batch. A ``PacketListener`` does both by itself.
         public var acknowledges = false
         /// The maximum time after ``TCPServer/close()`` for reading what peers have written, and for sending answers.
         public var drainTimeout: Duration = .seconds(5)
         /// Whether ``TCPServer/close()`` reads what peers have written. A member that stops has no use for it.
         package var readsToEnd = true
+        /// Whether a socket at `[::]` leaves IPv4 to another one; nil for the setting of the system.
+        package var isIPv6Only: Bool?
         public var logger = Logger(label: "bin.tcp.server")
         #if TLS
             /// The certificates for `bins:`.
@@ -83,6 +85,7 @@ public final class TCPServer: Service {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
+                    try channel.setIPv6Only(configuration.isIPv6Only)
                     try channel.pauseAtShortage(acceptor.intake.counters, configuration.logger)
                     try channel.pipeline.syncOperations.addHandler(
                         AcceptQueue(
@@ -114,19 +117,17 @@ public final class TCPServer: Service {
 
     public var connectionCount: Int { acceptor.registry.count }
 
-    /// Call this before ``run()`` if the consumer acknowledges each batch.
-    func enableAcknowledgements() { acceptor.acknowledges.store(true, ordering: .relaxed) }
-
     /// Accepts connections until the task is cancelled, ``close()`` is called or a graceful shutdown begins.
     /// Cancellation discards what peers have written.
     /// - Throws: ``TransportError`` if closing has lost packets or answers, unless the task was cancelled.
     public func run() async throws {
+        try await withGracefulShutdownHandler(operation: serve, onGracefulShutdown: close)
+    }
+
+    /// Like ``run()``, but a graceful shutdown has no effect.
+    func serve() async throws {
         try await withTaskCancellationHandler {
-            try await withGracefulShutdownHandler {
-                try await channel.readUntilClosed()
-            } onGracefulShutdown: {
-                self.close()
-            }
+            try await channel.readUntilClosed()
             for connection in acceptor.registry.close(Task.isCancelled ? .abandoning : orderlyClose) {
                 try? await connection.channel.closeFuture.get()
             }
@@ -135,7 +136,7 @@ public final class TCPServer: Service {
             acceptor.registry.close(.abandoning)
         }
         if ownsInbox { packets.finish() }
-        configuration.logger.info("stopped listening", metadata: ["address": "\(localAddress.logName)"])
+        configuration.logger.debug("stopped listening", metadata: ["address": "\(localAddress.logName)"])
         guard !Task.isCancelled else { return }
         if acceptor.registry.hasCutOff.load(ordering: .relaxed) {
             throw TransportError(

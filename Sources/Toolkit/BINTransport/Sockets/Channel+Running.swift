@@ -21,16 +21,25 @@ extension Channel {
     func reset() {
         setResetsAtClose(true)
         // TLS would first tell the peer that the connection ends in order.
-        let secured = try? pipeline.syncOperations.context(name: StreamSecurity.handlerName)
-        if let secured { secured.close(promise: nil) } else { close(promise: nil) }
+        if let tlsContext { tlsContext.close(promise: nil) } else { close(promise: nil) }
     }
+
+    /// The place of TLS in the pipeline. Operations that begin there go straight to the socket.
+    var tlsContext: ChannelHandlerContext? { try? pipeline.syncOperations.context(name: StreamSecurity.handlerName) }
 }
 
-/// Runs `operation`, and calls `close` when the task is cancelled or a graceful shutdown begins.
-func withClosing(_ close: @escaping @Sendable () -> Void, operation: () async throws -> Void) async throws {
-    try await withTaskCancellationHandler {
-        try await withGracefulShutdownHandler(operation: operation, onGracefulShutdown: close)
-    } onCancel: {
-        close()
+/// Calls a function once, when a connection has delivered its last byte.
+final class EndOfInput: ChannelInboundHandler {
+    typealias InboundIn = NIOAny
+
+    private var onEnd: (() -> Void)?
+
+    init(onEnd: @escaping () -> Void) { self.onEnd = onEnd }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        context.fireUserInboundEventTriggered(event)
+        if case ChannelEvent.inputClosed = event { onEnd.take()?() }
     }
+
+    func handlerRemoved(context: ChannelHandlerContext) { onEnd.take()?() }
 }

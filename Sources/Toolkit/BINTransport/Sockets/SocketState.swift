@@ -43,6 +43,13 @@ extension Channel {
         }
     }
 
+    /// Sets whether an IPv6 socket refuses IPv4. Call this before binding. Nil keeps the setting of the system.
+    func setIPv6Only(_ isOnly: Bool?) throws {
+        guard let isOnly else { return }
+        try syncOptions?.setOption(
+            ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: isOnly ? 1 : 0)
+    }
+
     fileprivate func socketOption(_ name: CInt, at level: CInt, size: Int) -> [UInt8]? {
         #if os(Linux)
             var (bytes, length) = ([UInt8](repeating: 0, count: size), socklen_t(size))

@@ -3,14 +3,15 @@ import NIOCore
 /// A timer that fires if pending work makes no progress for some time. Use it on a single event loop only.
 final class StallTimer {
     private let limit: TimeAmount?
-    private var lastProgress = NIODeadline.now()
+    private var lastProgress = NIODeadline.distantPast
+    private var eventLoop: (any EventLoop)?
     private var task: Scheduled<Void>?
 
     /// Creates a timer. If `limit` is nil, it never fires.
     init(limit: Duration?) { self.limit = limit.map { TimeAmount($0) } }
 
     /// Restarts the time limit. Call this when the work makes progress.
-    func reset() { lastProgress = .now() }
+    func reset() { lastProgress = eventLoop?.now ?? .now() }
 
     func cancel() { task.take()?.cancel() }
 
@@ -18,6 +19,7 @@ final class StallTimer {
     func start(
         on eventLoop: any EventLoop, isPending: @escaping () -> Bool = { true }, onTimeout: @escaping () -> Void
     ) {
+        self.eventLoop = eventLoop
         reset()
         guard task == nil, let limit else { return }
         schedule(after: limit, limit, eventLoop, isPending, onTimeout)
@@ -37,7 +39,7 @@ final class StallTimer {
         task = eventLoop.assumeIsolated().scheduleTask(in: delay) {
             self.task = nil
             guard isPending() else { return }
-            let stalled = NIODeadline.now() - self.lastProgress
+            let stalled = eventLoop.now - self.lastProgress
             guard stalled < limit else { return onTimeout() }
             self.schedule(after: limit - stalled, limit, eventLoop, isPending, onTimeout)
         }

@@ -62,6 +62,15 @@ struct StreamSecurity: Sendable {
         return false
     }
 
+    /// Returns an error of TLS in plain words.
+    static func explain(_ error: any Error, on channel: any Channel) -> any Error {
+        #if TLS
+            TLSFailure(error, peer: try? channel.pipeline.syncOperations.nioSSL_peerCertificate())
+        #else
+            error
+        #endif
+    }
+
     func addHandlers(to channel: any Channel) throws {
         #if TLS
             if let make { try channel.pipeline.syncOperations.addHandler(make(channel), name: Self.handlerName) }
@@ -116,6 +125,10 @@ extension CloseReason {
             case NIOSSLError.uncleanShutdown:
                 // Not an error, because OpenSIPS closes connections without a TLS alert.
                 // Packet lengths reveal truncated packets.
+                self = .peer
+                return
+            case NIOSSLError.handshakeFailed(.sslError(let errors)) where errors.contains(.eofDuringHandshake):
+                // A restart of the peer does that, so the next attempt may work.
                 self = .peer
                 return
             case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError:

@@ -122,12 +122,15 @@
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
             configuration.shutdownTimeout = .seconds(1)
+            // BoringSSL signs with these kinds of keys, but by default does not accept all of them from a peer.
+            configuration.verifySignatureAlgorithms = [
+                .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256,
+                .rsaPssRsaeSha384, .rsaPssRsaeSha512, .rsaPkcs1Sha256, .rsaPkcs1Sha384, .rsaPkcs1Sha512, .rsaPkcs1Sha1,
+            ]
+            configuration.certificateChain = try certificateChain?.certificates().map { .certificate($0) } ?? []
+            configuration.privateKey = try privateKey.map { .privateKey(try $0.key()) }
+            if let trustRoots { configuration.trustRoots = .certificates(try trustRoots.certificates()) }
             do {
-                if let certificateChain {
-                    configuration.certificateChain = try certificateChain.certificates().map { .certificate($0) }
-                }
-                if let privateKey { configuration.privateKey = .privateKey(try privateKey.key()) }
-                if let trustRoots { configuration.trustRoots = .certificates(try trustRoots.certificates()) }
                 switch verification {
                 case .none: configuration.certificateVerification = .none
                 case .chainAndHost: configuration.certificateVerification = .fullVerification
@@ -136,24 +139,42 @@
                 case .chain, .pinned: configuration.certificateVerification = .noHostnameVerification
                 }
                 return try NIOSSLContext(configuration: configuration)
+            } catch NIOSSLError.failedToLoadPrivateKey {
+                let (key, certificate) = (privateKey?.name ?? "", certificateChain?.name ?? "")
+                throw TransportError(
+                    .badCertificate, "the key in \(key) does not belong to the certificate in \(certificate)")
             } catch {
-                throw TransportError(.badCertificate, "cannot use the certificates: \(error)")
+                throw TransportError(.badCertificate, "cannot use the certificates: \(TLSFailure(error))")
             }
         }
     }
 
     extension TLSOptions.PEM {
+        fileprivate var name: String { if case .file(let path) = self { path } else { "the given text" } }
+
         fileprivate func certificates() throws -> [NIOSSLCertificate] {
-            switch self {
-            case .file(let path): try NIOSSLCertificate.fromPEMFile(path)
-            case .text(let text): try NIOSSLCertificate.fromPEMBytes(Array(text.utf8))
+            try read("a certificate") {
+                switch self {
+                case .file(let path): try NIOSSLCertificate.fromPEMFile(path)
+                case .text(let text): try NIOSSLCertificate.fromPEMBytes(Array(text.utf8))
+                }
             }
         }
 
         fileprivate func key() throws -> NIOSSLPrivateKey {
-            switch self {
-            case .file(let path): try NIOSSLPrivateKey(file: path, format: .pem)
-            case .text(let text): try NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem)
+            try read("a private key without a passphrase") {
+                switch self {
+                case .file(let path): try NIOSSLPrivateKey(file: path, format: .pem)
+                case .text(let text): try NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem)
+                }
+            }
+        }
+
+        private func read<Value>(_ content: String, _ parse: () throws -> Value) throws -> Value {
+            do { return try parse() } catch let error as IOError {
+                throw TransportError(.badCertificate, "cannot read \(name): \(SocketFailure(error))")
+            } catch {
+                throw TransportError(.badCertificate, "cannot read \(content) in PEM form from \(name)")
             }
         }
     }

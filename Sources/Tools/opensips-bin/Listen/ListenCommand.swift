@@ -13,7 +13,7 @@ struct ListenCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin listen --tcp 127.0.0.1:5555 --udp 127.0.0.1:5555
 
-            The command detects the framing of each connection and datagram (2.1, 2.2, or 2.3 and later). It sends only acknowledgements. \
+            The command detects the framing of each connection and datagram (2.1, 2.2, or 2.3 and later). It tells senders only how far it has come. \
             OpenSIPS nodes send only to members of their cluster. Use 'listen' for producers that send to a fixed address, for \
             OpenSIPS 2.1 and 2.2, and for the commands 'send' and 'replay'; use 'join' to receive from a cluster.
 
@@ -85,7 +85,8 @@ struct ListenCommand: AsyncParsableCommand {
         let inbox = PacketInbox()
         let (filter, interpreter) = try (selection.filter, selection.interpreter(for: release))
         var listeners: [PacketListener] = []
-        for endpoint in try endpoints() { listeners.append(try await listen(on: endpoint, inbox)) }
+        let endpoints = try endpoints()
+        for endpoint in endpoints { listeners.append(try await listen(on: endpoint, among: endpoints, inbox)) }
         // A command that cannot start leaves the file alone.
         let recorder = try write.map { try CaptureRecorder(path: $0) }
         let packets = ReceivedPackets(self, inbox, filter, interpreter, recorder)
@@ -123,8 +124,15 @@ struct ListenCommand: AsyncParsableCommand {
         return .text(PacketText(output, display.terminal, verbose ? .fields : .line, display.columns))
     }
 
-    private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> PacketListener {
+    private func listen(on endpoint: BINEndpoint, among all: [BINEndpoint], _ inbox: PacketInbox) async throws
+        -> PacketListener
+    {
         var configuration = PacketListener.Configuration()
+        // A socket at [::] would also take the port from each address of IPv4.
+        let sharesPort = all.contains {
+            ($0.transport == .udp) == (endpoint.transport == .udp) && $0.port == endpoint.port && !$0.host.contains(":")
+        }
+        if endpoint.host == "::", endpoint.port != 0, sharesPort { configuration.isIPv6Only = true }
         (configuration.detectsFraming, configuration.acknowledges) = (true, true)
         configuration.limits = limits.limits
         // The output shows each envelope with its packets, and the capture file keeps it as it arrived.

@@ -16,6 +16,9 @@ final class ReceivedPackets: Service {
     private let recorder: CaptureRecorder?
     private let state = Mutex((received: 0, hasFailed: false))
 
+    /// The number of packets that are printed before they are acknowledged.
+    private static let packetsAtOnce = 32
+
     init(
         _ command: ListenCommand, _ inbox: PacketInbox, _ filter: PacketFilter, _ interpreter: Interpreter,
         _ recorder: CaptureRecorder?
@@ -33,7 +36,7 @@ final class ReceivedPackets: Service {
     func run() async {
         await withGracefulShutdownHandler {
             do throws(CommandFailure) {
-                try await show()
+                try await withBlockingThread { () throws(CommandFailure) in try await show() }
             } catch {
                 Terminal.complain("\(error)")
                 state.withLock { $0.hasFailed = true }
@@ -48,31 +51,44 @@ final class ReceivedPackets: Service {
         var sink = InspectSink(
             output, command.style(output), filter: filter, interpreter: interpreter, verifies: false,
             statistics: false, flushesEachPacket: false)
-        let isQuiet = !command.printsPackets
         var remaining = command.count ?? .max
         for await batch in inbox {
             let origin = Self.origin(of: batch)
-            var count = 0
-            for index in 0..<batch.count where count < remaining {
-                batch.withPacket(at: index) { bytes, header in
-                    count += Envelope.statedContent(bytes, header)?.packets ?? 1
-                    if !isQuiet { sink.receive(bytes, header, from: origin) }
-                    do throws(CaptureError) { try recorder?.append(bytes, from: origin) } catch {
-                        Terminal.complain("a packet from \(origin.source) is not recorded: \(error)")
-                        state.withLock { $0.hasFailed = true }
-                    }
-                }
-            }
-            state.withLock { $0.received += count }
+            let (taken, count) = record(batch, from: origin, atMost: remaining)
             remaining -= count
-            sink.flush()
             try recorder?.flush()
             if batch.needsAcknowledgement { try await synchronise() }
-            // An acknowledged batch has no envelopes, so its count is that of its packets.
-            if !output.isClosed { batch.acknowledge(first: count) }
+            for index in 0..<taken where command.printsPackets && !output.isClosed {
+                batch.withPacket(at: index) { sink.receive($0, $1, from: origin) }
+                // A slow reader of the output must not look like one that has stopped.
+                guard index % Self.packetsAtOnce == Self.packetsAtOnce - 1 else { continue }
+                sink.flush()
+                if !output.isClosed { batch.acknowledge(first: index + 1) }
+            }
+            sink.flush()
+            if !output.isClosed { batch.acknowledge(first: taken) }
             if remaining <= 0 || output.isClosed { break }
         }
         try await synchronise()
+    }
+
+    /// Counts and records the first packets of a batch. Returns their number, and that number with the packets in envelopes.
+    private func record(_ batch: InboundPackets, from origin: PacketOrigin, atMost limit: Int) -> (
+        taken: Int, count: Int
+    ) {
+        var (taken, count) = (0, 0)
+        while taken < batch.count, count < limit {
+            batch.withPacket(at: taken) { bytes, header in
+                count += Envelope.statedContent(bytes, header)?.packets ?? 1
+                do throws(CaptureError) { try recorder?.append(bytes, from: origin) } catch {
+                    Terminal.complain("a packet from \(origin.source) is not recorded: \(error)")
+                    state.withLock { $0.hasFailed = true }
+                }
+            }
+            taken += 1
+        }
+        state.withLock { $0.received += count }
+        return (taken, count)
     }
 
     private func synchronise() async throws(CommandFailure) {

@@ -18,7 +18,7 @@ struct SendCommand: AsyncParsableCommand {
             The default subcommand is 'lines'. OpenSIPS accepts packets only from members of its cluster: use --as-member to join \
             it.
 
-            Exit status: 0 all packets were sent (with --as-member or --acknowledged: and confirmed) or a signal ended the command, 1 the input could not be read or packets \
+            Exit status: 0 the receiver has handled all packets (over UDP: they were sent) or a signal ended the command, 1 the input could not be read or packets \
             could not be sent, 2 wrong usage, 3 some packets were left out; the others were sent.
             """,
         subcommands: [

@@ -130,7 +130,6 @@ private struct NumberedText {
 }
 
 private final class NumberedContacts: PacketSupply {
-    let isImmediate = true
     private let action: ContactPublisher.Action
     private let count: Int
     private let template: Contact

@@ -113,6 +113,7 @@ struct TargetArguments: ParsableArguments {
             Terminal.complain("there is no packet to send")
         }
         if let failure = outcome.failure { Terminal.complain(failure) }
+        if outcome.failure != nil, outcome.isCutShort { Terminal.complain("the rest of the input was not sent") }
         if outcome.failure != nil || outcome.lost > 0 { throw ExitCode(1) }
         if outcome.leftOut > 0 { throw ExitCode(3) }
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINNode
 import BINProvisioning
+import BINToolkit
 import BINTransport
 import BINWire
 import LibC
@@ -84,5 +85,6 @@ protocol SecuredConfiguration {
 
 extension PacketListener.Configuration: SecuredConfiguration {}
 extension PacketSender: SecuredConfiguration {}
+extension TableOptions: SecuredConfiguration {}
 extension ClusterNode.Configuration: SecuredConfiguration {}
 extension GossipNode.Configuration: SecuredConfiguration {}

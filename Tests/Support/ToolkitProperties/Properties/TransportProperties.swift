@@ -6,7 +6,7 @@ import NIOEmbedded
 
 extension FuzzProperty {
     /// No bytes trap a listener's connection. The consumer gets the same packets for each size of reads, and the peer
-    /// gets only valid acknowledgements, which never fall.
+    /// gets only valid acknowledgements, which never fall, and at most a STOP after them.
     static let receivePath = FuzzProperty(
         "receive-path", largestInput: 3000, inputs: PlainInputs(examples: ListenerModel.examples)
     ) { input throws(Violation) in
@@ -74,8 +74,10 @@ private struct ListenerModel {
             loop.run()
         }
         let (answers, length) = (Array(buffer: channel.takeWritten()), StreamControl.ack(delivered: 0).packet.count)
+        let tooLong = StreamControl.stop(reason: "a packet exceeds its limit maximumPacketLength").packet
         var last: UInt64 = 0
         for start in stride(from: 0, to: answers.count, by: length) {
+            if answers[start...].elementsEqual(tooLong) { break }
             let answer = Array(answers[start...].prefix(length))
             guard let header = try? PacketHeader(datagram: answer.span.bytes, framing: .v2_3),
                 answer.starts(with: StreamControl.ack(delivered: 0).packet.prefix(header.bodyOffset))
