@@ -39,7 +39,15 @@ extension Cluster {
     /// The count is repeated until it is set to 0 or the cluster is left. Servers forget it ten seconds later.
     /// - Parameter value: the counted value; nil for a profile without values.
     public func setProfile(_ name: String, value: String? = nil, count: Int) async throws(ClusterError) {
-        try await access.set(OwnCount(profile: name, value: value, count: count))
+        try await access.set([OwnCount(profile: name, value: value, count: count)])
+    }
+
+    /// Sets many counts of profiles, much faster than one by one. If one is refused, others may be set.
+    public func setProfile(_ counts: [ProfileCount]) async throws(ClusterError) {
+        try await access.set(
+            counts.map { count throws(ClusterError) in
+                try OwnCount(profile: count.profile, value: count.value, count: Int(count.count))
+            })
     }
 
     /// Sets the number of requests that this program had in a rate-limit pipe during the last interval.
@@ -48,6 +56,14 @@ extension Cluster {
     public func setPipe(
         _ name: String, count: Int, limit: Int, algorithm: PipeAlgorithm = .tailDrop
     ) async throws(ClusterError) {
-        try await access.set(OwnCount(pipe: name, count: count, limit: limit, algorithm))
+        try await access.set([OwnCount(pipe: name, count: count, limit: limit, algorithm)])
+    }
+
+    /// Sets the counts of many pipes, much faster than one by one. If one is refused, others may be set.
+    public func setPipe(_ counts: [PipeCount]) async throws(ClusterError) {
+        try await access.set(
+            counts.map { pipe throws(ClusterError) in
+                try OwnCount(pipe: pipe.name, count: Int(pipe.count), limit: Int(pipe.limit), pipe.algorithm)
+            })
     }
 }

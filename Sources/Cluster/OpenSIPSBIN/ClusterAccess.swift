@@ -13,7 +13,8 @@ protocol ClusterAccess: Sendable {
 
     func send(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError)
     func check(_ contacts: [Contact]) async throws(ClusterError)
-    func set(_ count: OwnCount) async throws(ClusterError)
+    /// Sets counts of one kind.
+    func set(_ counts: [OwnCount]) async throws(ClusterError)
     /// Removes the held contacts, before the cluster is left.
     func releaseContacts() async
 

@@ -8,7 +8,9 @@
 @_exported public import enum BINMessages.ContactMatching
 @_exported public import struct BINMessages.KeyValues
 @_exported public import enum BINMessages.PipeAlgorithm
+@_exported public import struct BINMessages.PipeCount
 @_exported public import struct BINMessages.PipeFlags
+@_exported public import struct BINMessages.ProfileCount
 @_exported public import struct BINMessages.Release
 @_exported public import struct BINMessages.SIPMethods
 @_exported public import struct BINReplica.ChangeCursor

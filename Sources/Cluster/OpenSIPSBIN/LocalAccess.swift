@@ -60,7 +60,12 @@ struct LocalAccess: ClusterAccess {
         try publisher.check(contacts)
     }
 
-    func set(_ count: OwnCount) async throws(ClusterError) { try await ready(for: count.kind).set(count) }
+    func set(_ counts: [OwnCount]) async throws(ClusterError) {
+        guard let kind = counts.first?.kind else { return }
+        let publisher = try await ready(for: kind)
+        for count in counts { try await publisher.admit(count) }
+        try await publisher.send(counts)
+    }
 
     func releaseContacts() async { await member?.publisher.releaseContacts() }
 

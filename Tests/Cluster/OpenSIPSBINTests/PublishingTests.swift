@@ -121,6 +121,20 @@ import Testing
         }
     }
 
+    @Test func `counts can be set as arrays`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.setProfile("tenant", value: "acme", count: 3)
+            try await servers.join(options: patient) { cluster in
+                try await cluster.setProfile(
+                    (0..<500).map { ProfileCount(profile: "tenant", value: "t\($0)", count: 2) })
+                try await cluster.setPipe(
+                    ["a", "b"].map { PipeCount(name: $0, algorithm: .tailDrop, limit: 100, count: 7) })
+                #expect(await happens { servers.size(ofProfile: "tenant") == 1003 })
+                #expect(await happens { servers.count(ofPipe: "a") == 7 && servers.count(ofPipe: "b") == 7 })
+            }
+        }
+    }
+
     @Test func `publishing a contact again extends it, also after its expiry`() async throws {
         try await TestCluster.run { servers in
             try await servers.join(options: patient) { cluster in

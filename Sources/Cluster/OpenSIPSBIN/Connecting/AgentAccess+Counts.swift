@@ -4,15 +4,44 @@ import NIOHTTP1
 import Scheduling
 
 extension AgentAccess {
-    func set(_ count: OwnCount) async throws(ClusterError) {
+    func set(_ given: [OwnCount]) async throws(ClusterError) {
+        var unconfirmed: ClusterError?
+        for piece in Self.pieces(of: given) {
+            do { try await set(piece: piece) } catch {
+                // The other servers must still get the remaining pieces.
+                guard error.kind == .notConfirmed else { throw error }
+                unconfirmed = error
+            }
+        }
+        if let unconfirmed { throw unconfirmed }
+    }
+
+    private func set(piece: [OwnCount]) async throws(ClusterError) {
         await turns.counts.take()
         defer { turns.counts.pass() }
-        let former = counts.act { $0.updateValue(count, forKey: count.key) }
-        defer { if count.isZero { counts.act { $0[count.key] = nil } } }
-        do { try await write([count]) } catch {
-            if error.kind != .notConfirmed { counts.act { $0[count.key] = former } }
+        let former = counts.act { all in piece.map { ($0.key, all.updateValue($0, forKey: $0.key)) } }
+        defer { counts.act { all in for (key, _) in former where all[key]?.isZero == true { all[key] = nil } } }
+        do { try await write(piece) } catch {
+            if error.kind != .notConfirmed {
+                counts.act { all in for (key, count) in former.reversed() { all[key] = count } }
+            }
             throw error
         }
+    }
+
+    /// Splits counts into the pieces that an agent takes in one request.
+    private static func pieces(of counts: [OwnCount]) -> [[OwnCount]] {
+        var (pieces, size) = ([[OwnCount]](), Int.max)
+        for count in counts {
+            // JSON can take six bytes for one.
+            if size > ProgramRoute.pieceLimit - 6 * count.size {
+                pieces.append([])
+                size = 0
+            }
+            pieces[pieces.count - 1].append(count)
+            size += 6 * count.size
+        }
+        return pieces
     }
 
     private func write(_ counts: [OwnCount]) async throws(ClusterError) {
@@ -24,17 +53,10 @@ extension AgentAccess {
     /// Repeats the counts until the task is cancelled.
     func repeatCounts() async {
         while (try? await Task.wait(for: .seconds(2))) != nil {
-            var (pieces, size) = ([[[String]]](), Int.max)
-            for (key, count) in counts.act({ $0 }) {
-                // JSON can take six bytes for one.
-                if size > ProgramRoute.pieceLimit - 6 * count.size { (pieces, size) = (pieces + [[]], 0) }
-                pieces[pieces.count - 1].append(key)
-                size += 6 * count.size
-            }
-            for keys in pieces {
+            for piece in Self.pieces(of: counts.act { Array($0.values) }) {
                 await turns.counts.take()
                 defer { turns.counts.pass() }
-                try? await write(counts.act { all in keys.compactMap { all[$0] } })
+                try? await write(counts.act { all in piece.compactMap { all[$0.key] } })
             }
         }
     }

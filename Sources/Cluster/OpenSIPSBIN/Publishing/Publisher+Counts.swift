@@ -7,15 +7,22 @@ import BINWire
 import Scheduling
 
 extension Publisher {
-    func set(_ count: OwnCount) async throws(ClusterError) {
-        let receivers = receivers(of: count.kind)
-        try requireServer(of: count.kind, among: receivers)
+    /// Checks a count, and adds it to those that are repeated.
+    func admit(_ count: OwnCount) async throws(ClusterError) {
+        try requireServer(of: count.kind, among: receivers(of: count.kind))
         // Every release accepts the length that 3.4 does.
         _ = try OwnCounts.packets(of: [count], Release(3, 4, 0), own)
         if counts.act({ $0[count.key] == nil }) { try await check(count) }
         if let error = counts.act({ $0.set(count) }) { throw error }
-        await keep(count, on: node)
-        try await deliver(to: receivers, skipsDown: true) { try await self.send(count, to: $0, on: self.node) }
+    }
+
+    /// Sends admitted counts of one kind, and waits until the servers have confirmed them.
+    func send(_ admitted: [OwnCount]) async throws(ClusterError) {
+        guard let kind = admitted.first?.kind else { return }
+        await keep(admitted, of: kind, on: node)
+        try await deliver(to: receivers(of: kind), skipsDown: true) {
+            try await self.send(admitted, to: $0, on: self.node)
+        }
     }
 
     private func check(_ count: OwnCount) async throws(ClusterError) {
@@ -40,14 +47,16 @@ extension Publisher {
 
     // The following functions read the latest counts on the actor of the node, so that no older one is sent later.
 
-    private func keep(_ count: OwnCount, on node: isolated ClusterNode) {
-        keep([counts.act { $0[count.key] } ?? count], of: count.kind)
+    private func latest(of given: [OwnCount]) -> [OwnCount] { counts.act { all in given.map { all[$0.key] ?? $0 } } }
+
+    private func keep(_ given: [OwnCount], of kind: ClusterRecord.Kind, on node: isolated ClusterNode) {
+        keep(latest(of: given), of: kind)
     }
 
-    private func send(_ count: OwnCount, to receiver: Receiver, on node: isolated ClusterNode) async throws {
+    private func send(_ given: [OwnCount], to receiver: Receiver, on node: isolated ClusterNode) async throws {
         let id = receiver.peer.id
         try await node.makeRoom(for: id)
-        for packet in packets(of: [counts.act { $0[count.key] } ?? count], for: receiver) {
+        for packet in packets(of: latest(of: given), for: receiver) {
             try node.send(packet, to: id)
             // The next round replaces a packet that is lost.
             node.noteSent(nil, to: id)

@@ -156,17 +156,22 @@ extension ClientAPI {
 
     private func set(_ given: [OwnCount], of program: String, through publisher: Publisher) async throws {
         var refusal: (any Error)?
+        var admitted: [OwnCount] = []
         for count in given {
             guard let sum = counts.act({ $0.set(count, of: program, at: uptime) }) else {
                 throw ClusterError(.refused, "the programs have too many counts; set unused ones to 0")
             }
             guard publisher.counts.act({ $0[sum.key] }) != sum else { continue }
-            do { try await publisher.set(sum) } catch {
+            do {
+                try await publisher.admit(sum)
+                admitted.append(sum)
+            } catch {
                 guard error.kind == .refused else { throw error }
                 counts.act { _ = $0.set(count.with(count: 0), of: program, at: uptime) }
                 refusal = error
             }
         }
+        try await publisher.send(admitted)
         if let refusal { throw refusal }
     }
 
