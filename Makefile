@@ -14,7 +14,7 @@ build demo demo-cluster examples coverage sanitize: BIN_OPTIMISE_CORE :=
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
 SOURCES := Package.swift Sources Tests Examples/Package.swift Examples/Sources Examples/Demo Examples/DemoCluster Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
-TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|BINMirrorTests|BINNodeTests|BINQuestionsTests|BINServicesTests|BINAgentTests|BINWebTests|LiveExampleTests|BINConformanceTests|BINManagementTests|CommandLineTests
+TIMED := BINTransportTests\.(?!DescriptorLimit)|BINToolkitTests|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|BINMirrorTests|BINNodeTests|BINQuestionsTests|BINServicesTests|BINAgentTests|BINWebTests|LiveExampleTests|BINConformanceTests|BINManagementTests|CommandLineTests
 # This suite takes nearly all files that a process may open, so it runs alone.
 ALONE := ManyConnectionsTests
 # How many of them run at once. All together would keep a small machine so busy that leases and links end.
@@ -149,8 +149,8 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	$$own/console-benchmark; $$own/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
 	if command -v tshark >/dev/null; then ./Tests/Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
 	./Tests/Benchmarks/event-clients $$tool; ./Tests/Benchmarks/mirror $$tool; ./Tests/Benchmarks/questions $$tool; \
-	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \
-	else echo "gossip-benchmark compares with Redis: install redis-server"; fi
+	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; $$built/table-benchmark; \
+	else echo "gossip-benchmark and table-benchmark compare with Redis: install redis-server"; fi
 	@mkdir -p dist && ./Tests/Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json
 
 clean: ## remove what was built

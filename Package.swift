@@ -16,7 +16,7 @@ let wireSettings: [SwiftSetting] = lifetimeSettings + [.strictMemorySafety()]
 /// The modules in which the tests spend most of their time.
 let computingModules: Set = [
     "BINWire", "BINMessages", "BINCapture", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "ServerFacts",
-    "BINFormats", "BINAnalysis", "BINHealing", "BINFailover",
+    "BINFormats", "BINAnalysis", "BINHealing", "BINFailover", "BINTables",
 ]
 
 /// `make test` optimises the computing modules. That takes less time than the tests would spend in them otherwise.
@@ -128,7 +128,8 @@ let toolkit = [
             .logging, .metrics, .lifecycle,
         ]),
     module("Toolkit/BINCapture", ["BINWire", "Phrases", "Scheduling"], settings: wireSettings),
-    module("Toolkit/BINToolkit", ["BINMessages", "BINTransport"]),
+    module("Toolkit/BINTables", ["BINMessages"], settings: wireSettings),
+    module("Toolkit/BINToolkit", ["BINTables", "BINTransport"]),
 ]
 
 let cluster = [
@@ -178,11 +179,11 @@ let agent = [
 ]
 
 let tools = [
-    executable("Sources/Tools/opensips-bin", ["BINAgent", "BINConformance", "CMalloc", .arguments]),
+    executable("Sources/Tools/opensips-bin", ["BINAgent", "BINToolkit", "BINConformance", "CMalloc", .arguments]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
     // No library product imports this module, so the flag does not affect other packages.
     module(
-        "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
+        "Tools/BINConformance", ["BINFormats", "BINTables", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
     executable("Examples/Demo", as: "demo", ["BINAnalysis"]),
     executable("Examples/DemoCluster", as: "demo-cluster", ["SimulatedAgents", .signals]),
@@ -192,6 +193,7 @@ let checks = [
     tests("Toolkit/BINWireTests", ["BINWire"]),
     tests("Toolkit/BINMessagesTests", ["BINMessages"]),
     tests("Toolkit/BINTransportTests", ["BINTransport", "BINWeb", "ConsumerVictim", .nio("NIOEmbedded")]),
+    tests("Toolkit/BINToolkitTests", ["BINToolkit", "ToolkitProperties"]),
     tests("Toolkit/BINCaptureTests", ["BINCapture"]),
     tests("Toolkit/CorpusTests", ["FuzzProperties"]),
     tests("Toolkit/FuzzReplayTests", ["FuzzProperties"]),
@@ -219,7 +221,7 @@ let checks = [
     tests("Agent/BINAgentTests", ["BINAgent"], data: ["rights.txt"]),
     tests("Agent/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev", "StandIns"]),
-    tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
+    tests("Tools/BINConformanceTests", ["BINConformance", "BINNode", "BINToolkit"]),
     tests("Tools/TutorialTests", ["BINToolkit", "BINMirror", "BINNode", "BINRelay", "BINFailover", "BINAnalysis"]),
 ]
 
@@ -230,7 +232,8 @@ let testSupport = [
     helper("SimulatedHosts", ["BINManagement"]),
     helper("SimulatedAgents", ["BINAgent", "BINSimulation", "SimulatedHosts"]),
     helper(
-        "ToolkitProperties", ["BINCapture", "BINCluster", "BINTransport", "TestSupport", .nio("NIOEmbedded")],
+        "ToolkitProperties",
+        ["BINCapture", "BINCluster", "BINTables", "BINTransport", "TestSupport", .nio("NIOEmbedded")],
         settings: lifetimeSettings),
     helper(
         "FuzzProperties",

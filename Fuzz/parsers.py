@@ -32,6 +32,7 @@ PARSERS = {
     "dialog texts and key-values": """BINMessages/Values/DialogText BINMessages/Values/KeyValues
         BINMessages/Values/JSONScanner""",
     "users' messages": "BINMessages/Custom/",
+    "replicated tables": "BINTables/",
     "schemas": "BINMessages/Schemas/ SchemaFile JSONPlace",
     "JSON, and packets in JSON": "JSONParser JSONFields PacketComposer PacketObject",
     "filters": "PacketFilter",

@@ -1048,6 +1048,17 @@ BIN.fields = {
   {"stream", "text", "stream", "random id of the sender's stream"},
   {"confirmed", "value64", "confirmed", "number in the latest ACK that the sender has got, or 0"},
   {"delivered", "value64", "delivered", "the consumer has handled all packets up to this number"},
+  {"reason", "text", "reason", "why the receiver refuses the connection; empty if it is closing"},
+  {"rowCapability", "text", "rowCapability", "capability of the wanted rows; empty for any"},
+  {"rowType", "integer", "rowType", "packet type of the wanted rows"},
+  {"epoch", "value64", "epoch", "epoch of the follower's copy; 0 without one"},
+  {"revision", "value64", "revision", "revision of the follower's copy"},
+  {"probe", "value64", "probe", "number that the producer returns in CURRENT"},
+  {"rowCount", "integer", "rowCount", "number of rows at that revision"},
+  {"previous", "value64", "previous", "revision in the packet before"},
+  {"continues", "integer", "continues", "1 if the last batch goes on in the next packet"},
+  {"rowVersion", "integer", "rowVersion", "version of the row; 0 removes the row"},
+  {"row", "text", "row", "the fields of the row"},
   {"size", "integer", "size", "number of bytes in the chunk"},
   {"marker", "integer", "marker", "101010101, before the content of a chunk"},
 }
@@ -1680,6 +1691,15 @@ L[272] = {integer("generation", "unixTime"), count("flagCount", 4095),
 L[273] = {fixed("nonce", 24, "opaque"), rest("box", "opaque")}
 L[274] = {fixed("stream", 16, "opaque"), value64("confirmed")}
 L[275] = {value64("delivered")}
+L[276] = {text("reason")}
+L[277] = {text("rowCapability"), integer("rowType"), value64("epoch", "bits"), value64("revision"),
+  value64("probe", "bits")}
+L[278] = {value64("revision"), value64("probe", "bits")}
+L[279] = {text("rowCapability"), integer("rowType"), value64("epoch", "bits"), value64("revision"),
+  integer("rowCount")}
+L[280] = {text("key", "opaque"), integer("rowVersion"), text("row", "opaque")}
+L[281] = {value64("previous"), value64("revision"), integer("continues", "boolean"), records("entries", nil, L[280])}
+L[282] = {value64("revision"), integer("rowCount"), value64("probe", "bits")}
 end
 
 -- Messages: type (nil for a sync chunk), version, framing, name, layouts with the releases of each, fields.
@@ -1949,6 +1969,14 @@ message(11, 1, "2.3", "SEALED", {{"GS-A", {}}}, L[273])
 capability("ext-ack", "trailer")
 message(1, 1, "2.3", "OPEN", {{"AK-A", {}}}, L[274])
 message(2, 1, "2.3", "ACK", {{"AK-A", {}}}, L[275])
+message(3, 1, "2.3", "STOP", {{"AK-A", {}}}, L[276])
+capability("ext-table", "trailer")
+message(1, 1, "2.3", "FOLLOW", {{"TB-A", {}}}, L[277])
+message(2, 1, "2.3", "PROBE", {{"TB-A", {}}}, L[278])
+message(3, 1, "2.3", "SNAPSHOT", {{"TB-A", {}}}, L[279])
+message(4, 1, "2.3", "UPDATE", {{"TB-A", {}}}, L[281])
+message(5, 1, "2.3", "CURRENT", {{"TB-A", {}}}, L[282])
+message(6, 1, "2.3", "REFUSAL", {{"TB-A", {}}}, L[276])
 end
 -- END tables
 

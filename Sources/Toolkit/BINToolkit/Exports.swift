@@ -18,6 +18,7 @@
 @_exported public import protocol BINMessages.FieldConvertible
 @_exported public import struct BINMessages.KeyValues
 @_exported public import struct BINMessages.LaterFields
+@_exported public import struct BINMessages.MessageTooLong
 @_exported public import enum BINMessages.PipeAlgorithm
 @_exported public import struct BINMessages.PipeCount
 @_exported public import struct BINMessages.PipeFlags
@@ -33,6 +34,8 @@
 @_exported public import struct BINMessages.SIPMethods
 @_exported public import struct BINMessages.Schema
 @_exported public import struct BINMessages.SchemaError
+@_exported public import enum BINTables.TableChange
+@_exported public import protocol BINTables.TableRow
 @_exported public import enum BINTransport.ClientEvent
 @_exported public import enum BINTransport.CloseReason
 @_exported public import struct BINTransport.InboundPackets

@@ -19,6 +19,7 @@ package enum ConformanceGroup: String, Sendable, CaseIterable {
     case robustness
     case gossip
     case ack
+    case table
 
     /// The heading of the group in reports.
     package var title: String {
@@ -41,6 +42,7 @@ package enum ConformanceGroup: String, Sendable, CaseIterable {
         case .robustness: "Robustness"
         case .gossip: "Gossip"
         case .ack: "Acknowledged delivery"
+        case .table: "Replicated tables"
         }
     }
 }
@@ -65,6 +67,8 @@ package struct ConformanceCase: Sendable {
         case gossip(@Sendable (GossipConversation) async throws -> ConformanceVerdict)
         /// Tests a receiver of acknowledged streams, on a new connection.
         case ack(@Sendable (AckConversation, ConformanceTarget) async throws -> ConformanceVerdict)
+        /// Tests the producer of a table, on a new connection.
+        case table(@Sendable (TableConversation, ConformanceTarget) async throws -> ConformanceVerdict)
     }
 
     init(
@@ -91,6 +95,14 @@ package struct ConformanceCase: Sendable {
         (self.sent, self.expected, self.run) = (sent, expected, .ack(run))
     }
 
+    init(
+        table number: Int, _ rules: [String], sent: String, expected: String,
+        run: @escaping @Sendable (TableConversation, ConformanceTarget) async throws -> ConformanceVerdict
+    ) {
+        (group, self.number, self.rules) = (.table, number, rules)
+        (self.sent, self.expected, self.run) = (sent, expected, .table(run))
+    }
+
     /// The name of the case, such as `framing/3`.
     package var id: String { "\(group.rawValue)/\(number)" }
 
@@ -103,6 +115,7 @@ package struct ConformanceCase: Sendable {
         case .cluster: .member
         case .gossip: .gossipMember
         case .ack: .acknowledgingReceiver
+        case .table: .tableProducer
         }
     }
 
@@ -111,7 +124,7 @@ package struct ConformanceCase: Sendable {
         joinCases + requesterCases + linkCases + framingCases + routingCases + sequenceCases + floodCases + contactCases
             + dialogCases + cacheCases + statusCases + counterCases + presenceCases + donorCases + tagCases
             + robustnessCases + hostileContactCases + hostileDialogCases
-            + hostileDonorCases + hostileRequestCases + gossipCases + ackCases
+            + hostileDonorCases + hostileRequestCases + gossipCases + ackCases + tableCases
     }
 }
 

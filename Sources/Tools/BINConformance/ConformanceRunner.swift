@@ -35,6 +35,7 @@ package struct ConformanceRunner: Sendable {
         case .member: try await runCluster(report)
         case .gossipMember: try await runGossip(report)
         case .acknowledgingReceiver: try await runAck(report)
+        case .tableProducer: try await runTable(report)
         }
     }
 
@@ -90,6 +91,19 @@ package struct ConformanceRunner: Sendable {
             return try await AckConversation.with(target) { try await run($0, target) }
         } whileAlive: {
             (try? await open()) != nil
+        }
+    }
+
+    private func runTable(_ report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
+        func follow() async throws { _ = try await TableConversation.with(target) { try await $0.follow() } }
+        do { try await follow() } catch let error where !(error is CancellationError) {
+            throw Failure(description: "\(target.endpoint) serves no table: \(SocketFailure(error))")
+        }
+        try await run(report) { test in
+            guard case .table(let run) = test.run else { return nil }
+            return try await TableConversation.with(target) { try await run($0, target) }
+        } whileAlive: {
+            (try? await follow()) != nil
         }
     }
 

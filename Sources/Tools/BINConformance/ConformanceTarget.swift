@@ -10,6 +10,8 @@ package struct ConformanceTarget: Sendable {
         case gossipMember
         /// See `Spec/extensions/ack.md`.
         case acknowledgingReceiver
+        /// See `Spec/extensions/table.md`.
+        case tableProducer
     }
 
     /// The address at which the target listens, with the transport `bin:`.

@@ -27,6 +27,13 @@ final class PlainConnection: Sendable {
     /// Whether either side closed the connection.
     var isEnded: Bool { !channel.isActive }
 
+    /// Returns whether the connection ends in time.
+    func ends(within limit: Duration) async throws -> Bool {
+        let end = ContinuousClock.now + limit
+        while !isEnded, .now < end { try await Task.sleep(for: .milliseconds(5)) }
+        return isEnded
+    }
+
     func write(_ bytes: [UInt8]) async throws {
         try await channel.writeAndFlush(channel.allocator.buffer(bytes: bytes)).get()
     }

@@ -60,6 +60,7 @@ extension FuzzProperty {
     public static let toolkit: [FuzzProperty] =
         [.splitter] + Framing.allCases.map { .framing($0) } + [
             .messages, .roundTrip, .differential, .interpreter, .replication, .inflate, .envelope, .sync, .dialogText,
-            .keyValues, .captureFile, .reassembly, .cluster, .address, .receivePath, .acknowledgedStream,
+            .keyValues, .captureFile, .reassembly, .cluster, .address, .receivePath, .acknowledgedStream, .table,
+            .tablePackets, .codableMessage,
         ]
 }

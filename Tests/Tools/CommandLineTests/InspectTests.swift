@@ -150,8 +150,8 @@ import Testing
         (["inspect", "x", "--interface", "lo"], "cannot be combined"),
         (["unheard-of"], "unknown command"),
         (["inspect", "--filter", "cseq>many", "x"], "neither a number nor a time"),
-        (["inspect", "--filter", "user=alice && phone=1", "x"], "no key 'phone': there are capability, message, "),
-        (["join", "--filter", "phone=1"], "and the fields in inspect --json"),
+        (["inspect", "--filter", "user=alice && handset=1", "x"], "no key 'handset': there are capability, message, "),
+        (["join", "--filter", "handset=1"], "and the fields in inspect --json"),
     ])
     func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], words: String)
         async throws

@@ -97,5 +97,12 @@ extension Catalogue {
         (GossipSealed.self, .gossipSealed),
         (StreamOpen.self, .other),
         (StreamAck.self, .other),
+        (StreamStop.self, .other),
+        (TableFollow.self, .other),
+        (TableProbe.self, .other),
+        (TableSnapshot.self, .other),
+        (TableUpdate.self, .other),
+        (TableCurrent.self, .other),
+        (TableRefusal.self, .other),
     ]
 }

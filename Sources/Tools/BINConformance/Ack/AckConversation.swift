@@ -58,11 +58,7 @@ struct AckConversation {
     }
 
     /// Returns whether the target closes the connection in time.
-    func isClosed() async throws -> Bool {
-        let end = ContinuousClock.now + target.promptness
-        while !connection.isEnded, .now < end { try await Task.sleep(for: .milliseconds(5)) }
-        return connection.isEnded
-    }
+    func isClosed() async throws -> Bool { try await connection.ends(within: target.promptness) }
 
     /// Opens a connection, and closes it after `body`.
     static func with<Result>(

@@ -21,6 +21,8 @@ struct ConformanceCommand: AsyncParsableCommand {
 
             opensips-bin conformance --target tcp:127.0.0.1:5555 --acknowledged
 
+            opensips-bin conformance --target tcp:127.0.0.1:5600 --table-producer
+
             Joins the cluster of the target with the given id and the next one, and runs the numbered cases of Spec/conformance. \
             Do not use a node in production: the target remembers the nodes that the cases introduce until it restarts. A target \
             with a fixed list of members needs entries for both ids. Cases that need more nodes are skipped.
@@ -86,6 +88,9 @@ struct ConformanceCommand: AsyncParsableCommand {
     @Flag(help: "Test a receiver of acknowledged streams; --release and --id are not needed.")
     var acknowledged = false
 
+    @Flag(help: "Test the producer of a replicated table; --release and --id are not needed.")
+    var tableProducer = false
+
     @Flag(
         help:
             "Also run the cases of the group robustness, which may crash the target. Only for targets on a loopback address."
@@ -120,25 +125,32 @@ struct ConformanceCommand: AsyncParsableCommand {
         if acknowledged, gossip || hostile || level != .full {
             throw ValidationError("--acknowledged cannot be combined with --gossip, --hostile or --level")
         }
+        if tableProducer, acknowledged || gossip || hostile || level != .full {
+            throw ValidationError(
+                "--table-producer cannot be combined with --acknowledged, --gossip, --hostile or --level")
+        }
         if !list { _ = try settings() }
     }
 
     private var role: ConformanceTarget.Role {
-        acknowledged ? .acknowledgingReceiver : gossip ? .gossipMember : .member
+        tableProducer ? .tableProducer : acknowledged ? .acknowledgingReceiver : gossip ? .gossipMember : .member
     }
+
+    /// Whether the runner needs a node id and an address of its own.
+    private var runsNodes: Bool { !acknowledged && !tableProducer }
 
     private func settings() throws -> ConformanceTarget {
         guard let target else { throw ValidationError("--target is needed, such as bin:127.0.0.1:5555") }
         guard let release = release ?? (role == .member ? nil : Release("4.0")) else {
             throw ValidationError("--release is needed, such as 4.0, because packets do not contain it")
         }
-        guard let node = node ?? (acknowledged ? 1 : nil) else {
+        guard let node = node ?? (runsNodes ? nil : 1) else {
             throw ValidationError("--id is needed: a node id that is not in use in the cluster")
         }
         guard patience > 0 else { throw ValidationError("--patience must be above 0") }
         let endpoint = try Self.endpoint(target)
         let own =
-            try listen.map { try Self.endpoint($0) } ?? Self.defaultListener(endpoint, node, isListening: !acknowledged)
+            try listen.map { try Self.endpoint($0) } ?? Self.defaultListener(endpoint, node, isListening: runsNodes)
         guard let own else {
             throw ValidationError("--listen is needed: an address of this machine on which to run the test nodes")
         }
@@ -156,7 +168,12 @@ struct ConformanceCommand: AsyncParsableCommand {
         settings.role = role
         if !only.isEmpty, let other = cases.first(where: { $0.role != role }) {
             let isMember = other.role == .member
-            let flag = (isMember ? role : other.role) == .gossipMember ? "--gossip" : "--acknowledged"
+            let flag =
+                switch isMember ? role : other.role {
+                case .gossipMember: "--gossip"
+                case .tableProducer: "--table-producer"
+                default: "--acknowledged"
+                }
             throw ValidationError("\(other.id) runs \(isMember ? "without" : "only with") \(flag)")
         }
         if let fault = settings.fault { throw ValidationError(fault) }

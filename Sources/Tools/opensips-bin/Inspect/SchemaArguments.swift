@@ -23,6 +23,8 @@ struct SchemaArguments: ParsableArguments {
         transform: { File($0) })
     private var files: [File] = []
 
+    var isEmpty: Bool { files.isEmpty }
+
     /// The built-in messages, and those of the schemas.
     var catalogue: Catalogue {
         get throws {

@@ -3,6 +3,7 @@ import BINCapture
 import BINFormats
 import BINQuestions
 import BINReplica
+import BINToolkit
 import OpenSIPSBIN
 import Scheduling
 
@@ -15,6 +16,7 @@ struct WatchCommand: Joining {
             opensips-bin watch --from 1=bin:127.0.0.1:5555 --id 10 \\
                 --listen bin:127.0.0.10:5555 --only contact --json
             opensips-bin watch x.pcap
+            opensips-bin watch --table tcp:127.0.0.1:5600 --schema tariffs.json
 
             Prints the present records as added, then 'current', and then each record that is added, updated, removed or \
             expired. If changes may be missing, it prints 'stale' with the reason, reads the state again, and prints the \
@@ -24,8 +26,10 @@ struct WatchCommand: Joining {
             lists the server and reads its traffic. That changes nothing in the cluster. As a member, it also admits the nodes that the named ones \
             describe, unless --closed is given.
 
+            With --table, the command follows the replicated table of a program. Without its --schema, rows are shown as bytes.
+
             With --json each line is an object with change, and except for captures with time (seconds). A changed record \
-            has kind, id, and one of contact, dialog, profile and pipe, as the commands of these names print them. 'stale' \
+            has kind, id, and one of contact, dialog, profile and pipe, as the commands of these names print them. A changed row has row. 'stale' \
             has reason and node.
 
             Exit status: 0 ended by a signal or with the capture, 1 the source cannot be read, 2 wrong usage.
@@ -45,6 +49,12 @@ struct WatchCommand: Joining {
     @Flag(help: "State that the servers have matching_mode 1. A capture needs this; a live source shows it by itself.")
     var matchCallID = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Follow the replicated table at this address, such as tcp:127.0.0.1:5600.", valueName: "address"))
+    var table: String?
+
+    @OptionGroup var schemas: SchemaArguments
     @OptionGroup var servers: ServerArguments
     @OptionGroup var membership: MembershipArguments
 
@@ -52,9 +62,30 @@ struct WatchCommand: Joining {
         if !capture.isEmpty, !membership.neighbours.isEmpty {
             throw ValidationError("name a capture or --from, not both")
         }
+        guard let table else {
+            if !schemas.isEmpty { throw ValidationError("--schema needs the address of a table: add --table") }
+            return
+        }
+        guard capture.isEmpty, membership.neighbours.isEmpty, only.isEmpty else {
+            throw ValidationError("--table cannot be combined with a capture, --from or --only")
+        }
+        try validating {
+            let endpoint = try BINEndpoint(parsing: table)
+            guard endpoint.transport != .udp else { throw ValidationError("a table needs tcp: or tls:, not udp:") }
+            try membership.certificates.check([endpoint], listening: false)
+        }
+    }
+
+    private func follow(_ table: String) async throws {
+        var options = TableOptions()
+        options.logger = membership.log.quietLogger
+        try membership.certificates.apply(to: &options)
+        let watch = try TableWatch(BINEndpoint(parsing: table), options, schemas.catalogue, printsJSON: json)
+        do { try await interruptible(watch.run) } catch is Interrupted {}
     }
 
     func run() async throws {
+        if let table { return try await follow(table) }
         let choice = try SourceChoice(capture, servers, membership, for: .stream)
         try choice.check()
         var options = Cluster.Options(release: try choice.release)

@@ -49,6 +49,7 @@ enum ConformanceExport {
         case "PR": "presence"
         case "RL": "ratelimit"
         case "AK": "extensions/ack"
+        case "TB": "extensions/table"
         case "GS": "extensions/gossip"
         default: "receiver"
         }
