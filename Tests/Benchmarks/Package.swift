@@ -36,9 +36,12 @@ let package = Package(
             dependencies: ["Measuring"] + products("BINWire", "BINMessages", "BINTransport"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
+        .target(name: "RedisPeer"),
+        .executableTarget(name: "table-benchmark", dependencies: ["Measuring", "RedisPeer"] + products("BINToolkit")),
+        .executableTarget(name: "table-peer", dependencies: products("BINToolkit")),
         .executableTarget(
             name: "gossip-benchmark",
-            dependencies: ["Measuring", .product(name: "Logging", package: "swift-log")]
+            dependencies: ["Measuring", "RedisPeer", .product(name: "Logging", package: "swift-log")]
                 + products("BINGossip", "BINMessages", "BINNode", "BINWire"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),

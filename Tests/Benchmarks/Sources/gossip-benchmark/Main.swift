@@ -5,6 +5,7 @@ import BINWire
 import Foundation
 import Logging
 import Measuring
+import RedisPeer
 
 /// Compares the shared state of nine gossip members with a Redis server, which clients ask over the loopback interface.
 @main
