@@ -21,9 +21,13 @@ let package = Package(
         .package(name: "opensips-bin", path: ".."),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.6.0"),
         .package(url: "https://github.com/swiftcsv/SwiftCSV", from: "0.10.0"),
     ],
     targets: [
+        example(
+            "rating", ["BINToolkit"],
+            [arguments, .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]),
         example("registration-webhook", ["OpenSIPSBIN"], [arguments]),
         example("csv-producer", ["OpenSIPSBIN"], [arguments, "SwiftCSV"]),
         example(

@@ -20,13 +20,14 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 PACKAGE = ROOT / ".build-guide"
 MODULES = ["Toolkit/BINWire", "Toolkit/BINMessages", "Toolkit/BINTransport"]
+ARTICLE = ROOT / "Sources/Toolkit/BINToolkit/BINToolkit.docc/Messages.md"
 CLUSTER_PRODUCT = '.product(name: "OpenSIPSBIN", package: "opensips-bin")'
 # The values that an example in a comment may use without declaring them.
 GIVEN = (
     "packet: [UInt8], packets: [[UInt8]], bytes: RawSpan, chunk: RawSpan, header: PacketHeader, contact: Contact, "
     "contacts: [Contact], client: TCPClient, connection: PacketConnection, channel: any Channel"
 )
-TARIFFS = [f"49{number} {number} EUR" for number in range(1, 101)]
+CALLS = [f"49{number} {number}.0 seconds" for number in range(1, 101)]
 
 
 def blocks(text: str) -> list[str]:
@@ -48,6 +49,7 @@ def build(options: list[str]) -> Path:
     files = {example.split()[1]: example for example in examples}
     for path, code in files.items():
         expect(f"{path} has at most 20 lines", len(code.splitlines()) <= 20, True)
+    files["Sources/Tariffs/Percent.swift"] = blocks(ARTICLE.read_text())[0]
     files["Sources/comments/main.swift"] = comments()
     files["Sources/readme/main.swift"] = blocks((ROOT / "README.md").read_text())[0]
     files["Sources/stand-in/StandIn.swift"] = (ROOT / "Examples/Sources/stand-in/StandIn.swift").read_text()
@@ -59,7 +61,7 @@ def build(options: list[str]) -> Path:
     programs = [Path(path).parent.name for path in files if path.endswith("main.swift")]
     manifest = re.sub(r"\.package\(.*?\)", '.package(name: "opensips-bin", path: "..")', manifest)
     programs.remove("member")
-    manifest = re.sub(r'\["producer".*?\]', json.dumps(programs), manifest)
+    manifest = re.sub(r'\["table".*?\]', json.dumps(programs), manifest)
     files["Package.swift"] = manifest + "".join(
         f'package.targets.append(.executableTarget(name: "{name}", dependencies: [{CLUSTER_PRODUCT}]))\n'
         for name in ("member", "stand-in"))
@@ -94,13 +96,33 @@ def check_commands(tool: str, schema: Path) -> None:
     """Converts the guide's JSON with the generated schema, and filters it with the one written by hand."""
     guide = (ROOT / "Guides/packets.md").read_text()
     line, written = re.findall(r"echo '(.*?)'", guide, re.DOTALL)[0], PACKAGE / "written.json"
-    written.write_text(re.findall(r"^```json\n(.*?)^```", guide, re.MULTILINE | re.DOTALL)[0])
+    written.write_text(re.findall(r"^```json\n(.*?)^```", ARTICLE.read_text(), re.MULTILINE | re.DOTALL)[0])
     convert = [tool, "convert", "--schema", str(schema), "-", "--pcap", "-"]
     capture = subprocess.check_output(convert, input=line.encode())
     for condition, count in ((re.findall(r"--filter '(.*?)'", guide)[0], 1), ("price>1.5", 0)):
         inspect = [tool, "inspect", "--schema", str(written), "--filter", condition, "-"]
         shown = subprocess.check_output(inspect, input=capture)
         expect(f"packets with {condition}", len(shown.splitlines()), count)
+
+
+def check_table(tool: str, schema: Path) -> None:
+    """Follows the guide's table with its follower, and with the command line."""
+    sources = [(PACKAGE / f"Sources/{name}/main.swift").read_text() for name in ("table", "follower")]
+    expect("both programs have at most 25 lines", len("".join(sources).splitlines()) <= 25, True)
+    with subprocess.Popen(["./table", "tcp:127.0.0.1:5600"]) as table:
+        try:
+            followers = {
+                'updated Tariff(id: "49"': ["stdbuf", "-oL", "./follower"],
+                'updated {"id":"49","price":"0.': [tool, "watch", "--schema", str(schema), "--table"],
+            }
+            for wanted, command in followers.items():
+                with subprocess.Popen([*command, "tcp:127.0.0.1:5600"], stdout=subprocess.PIPE, text=True) as follower:
+                    assert follower.stdout
+                    is_printed = any(wanted in line for line in follower.stdout)
+                    follower.kill()
+                expect(f"{command} prints a change", is_printed, True)
+        finally:
+            table.kill()
 
 
 def check_member() -> None:
@@ -172,19 +194,20 @@ def main() -> None:
     signal.signal(signal.SIGALRM, lambda *_: sys.exit("a consumer has not received all packets"))
     signal.alarm(300)
     contact = "alice is at sip:alice@192.0.2.1"
-    printed = {"": TARIFFS, "replication-": [contact, "tenant acme 12", "gw1 7 of 30"]}
+    printed = {"": CALLS, "replication-": [contact, "tenant acme 12", "gw1 7 of 30"]}
     for transport in ("udp", "tcp"):
         for kind, lines in printed.items():
             found = exchange([f"./{kind}consumer"], f"./{kind}producer", transport, len(lines))
             expect(f"{kind}consumer over {transport}", found, lines)
-    expect("careful-producer", exchange(["./consumer"], "./careful-producer", "tcp", len(TARIFFS)), TARIFFS)
+    expect("careful-producer", exchange(["./consumer"], "./careful-producer", "tcp", len(CALLS)), CALLS)
     expect("README.md", subprocess.check_output("./readme", text=True).splitlines(), [contact])
     schema = PACKAGE / "tariffs.json"
     schema.write_bytes(subprocess.check_output("./schema"))
-    listen = [tool, "listen", "--schema", str(schema), "--json", "--filter", "cents=50", "--udp"]
+    listen = [tool, "listen", "--schema", str(schema), "--json", "--filter", "length=50", "--udp"]
     shown = json.loads(exchange(listen, "./producer", "udp", 1)[0])
-    expect("listen --schema", [packet["fields"]["prefix"] for packet in shown.get("packets", [shown])], ["4950"])
+    expect("listen --schema", [packet["fields"]["number"] for packet in shown.get("packets", [shown])], ["4950"])
     check_commands(tool, schema)
+    check_table(tool, schema)
     check_member()
     for tree in os.environ.get("OPENSIPS", "").split():
         check_server(Path(tree))
