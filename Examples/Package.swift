@@ -27,7 +27,8 @@ let package = Package(
     targets: [
         example(
             "rating", ["BINToolkit"],
-            [arguments, .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")]),
+            [arguments]
+                + ["ServiceLifecycle", "UnixSignals"].map { .product(name: $0, package: "swift-service-lifecycle") }),
         example("registration-webhook", ["OpenSIPSBIN"], [arguments]),
         example("csv-producer", ["OpenSIPSBIN"], [arguments, "SwiftCSV"]),
         example(

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINToolkit
 import Foundation
 import ServiceLifecycle
+import UnixSignals
 
 struct Tariff: Codable, TableRow {
     static let capability = "acme-tariffs"

@@ -73,7 +73,7 @@ import Testing
         async let sending: Void = kind.sender(to: listener.endpoint.port).withConnection { connection in
             for number: Int32 in 0..<500 { try await connection.send(packet(sequence: number, length: 60)) }
             #expect(await happens { connection.counters.value(.packetsSent) == 500 })
-            #expect(await happens { listener.counters.value(.readsPaused) > 0 })
+            #expect(await happens { listener.counters.value(.packetsReceived) > 0 })
             listener.close()
             gate.open()
         }
@@ -118,21 +118,19 @@ import Testing
     @Test(arguments: [false, true])
     func `a listener throws if a packet is incomplete at the end of its closing`(peerCloses: Bool) async throws {
         let listener = try await StreamKind.plain.listener {
-            $0.limits.unreadPackets = 1
-            if !peerCloses { $0.drainTimeout = .seconds(2) }
+            if !peerCloses { $0.drainTimeout = .seconds(15) }
         }
         let gate = Gate()
         let receiving = Task { try await listener.receive { _ in try await gate.pass() } }
         let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
         try await peer.channel.setOption(.allowRemoteHalfClosure, value: !peerCloses).get()
-        // The pause makes sure that the last bytes are read only after the closing has begun.
-        while listener.counters.value(.readsPaused) == 0 {
-            try await peer.write(packet())
-            try await Task.sleep(for: .milliseconds(10))
-        }
-        try await peer.write(packet().prefix(20))
+        // The busy consumer keeps the connection open until the last bytes are written.
+        try await peer.write(packet())
+        #expect(await happens { listener.counters.value(.packetsReceived) == 1 })
         listener.close()
         #expect(await happens { !peer.answers.isEmpty })
+        try await peer.write(packet().prefix(20))
+        if peerCloses { try await peer.channel.close() }
         gate.open()
         let error = await #expect(throws: TransportError.self) { try await receiving.value }
         #expect(error?.code == .packetsLost)
@@ -171,11 +169,16 @@ import Testing
                 try? await gate.pass()
             }
         }
-        async let _ = kind.sender(to: listener.endpoint.port).withConnection {
-            for number: Int32 in 0..<500 { try await $0.send(packet(sequence: number, length: 60)) }
+        await #expect(throws: SendError.self) {
+            try await kind.sender(to: listener.endpoint.port).withConnection { connection in
+                for number: Int32 in 0..<500 { try await connection.send(packet(sequence: number, length: 60)) }
+                #expect(await happens { handled.count == 1 && connection.counters.value(.packetsSent) == 500 })
+                // The packets in an envelope are counted only when the consumer takes them.
+                #expect(
+                    await happens { listener.counters.value(.bytesReceived) == connection.counters.value(.bytesSent) })
+                receiving.cancel()
+            }
         }
-        #expect(await happens { handled.count == 1 && listener.counters.value(.packetsReceived) == 500 })
-        receiving.cancel()
         try await receiving.value
         #expect(handled.count == 1)
         #expect(listener.counters.value(.packetsLost, reason: "unread") == 499)

@@ -35,7 +35,7 @@ import Testing
         let listener = try await PacketListener(on: "\(transport):127.0.0.1:0", configuration: configuration)
         sender.target = listener.endpoint
         async let _ = listener.run()
-        async let received = receive(400, from: listener.packets)
+        async let received = receive(400, from: listener.packets, acknowledges: true)
         try await sender.withConnection { try await $0.send(packets) }
         #expect(await received.map(\.sequence) == Array(0..<400))
         #expect(listener.counters.value(.packetsReceived) == 400)
@@ -54,7 +54,7 @@ import Testing
         try await PacketSender(to: listener.endpoint, compression: pings ? endless : .deflate).withConnection {
             for number: Int32 in 0..<3 {
                 try await $0.send([packet(sequence: number)] + ping)
-                let received = await receive(1 + ping.count, from: listener.packets)
+                let received = await receive(1 + ping.count, from: listener.packets, acknowledges: true)
                 #expect(received.map(\.sequence) == [number] + ping.map { _ in -1 })
             }
         }

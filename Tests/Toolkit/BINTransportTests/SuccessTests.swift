@@ -91,7 +91,7 @@ import Testing
     }
 
     @Test func `an idle stranger with half a packet is no loss`() async throws {
-        let (listener, handled) = (try await StreamKind.plain.listener(), Handled())
+        let (listener, handled) = (try await StreamKind.plain.listener { $0.drainTimeout = .seconds(2) }, Handled())
         async let receiving: Void = listener.receive { try handled.add($0) }
         let stranger = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
         defer { stranger.close() }
@@ -99,6 +99,19 @@ import Testing
         try #require(await happens { handled.count == 1 })
         listener.close()
         try await receiving
+    }
+
+    @Test func `a closing listener waits for a sender that pauses inside a packet`() async throws {
+        let (listener, handled) = (try await StreamKind.plain.listener(), Handled())
+        async let receiving: Void = listener.receive { try handled.add($0) }
+        let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
+        try await peer.write(packets[0] + packets[1].prefix(100))
+        try #require(await happens { handled.count == 1 })
+        listener.close()
+        try await Task.wait(for: .seconds(1.5))
+        try await peer.write(packets[1].dropFirst(100))
+        try await receiving
+        #expect(handled.numbers == [0, 1])
     }
 
     @Test func `the lag is the age of the oldest element that waits`() {

@@ -123,11 +123,13 @@ func withClient(
 }
 
 /// Takes `count` packets from an inbox. Returns their source and sequence numbers, in order.
-func receive(_ count: Int, from inbox: PacketInbox) async -> [(source: Int32, sequence: Int32)] {
+func receive(_ count: Int, from inbox: PacketInbox, acknowledges: Bool = false) async -> [(
+    source: Int32, sequence: Int32
+)] {
     var result: [(source: Int32, sequence: Int32)] = []
     for await batch in inbox {
         batch.forEach { bytes, header in result.append(numbers(bytes, header)) }
-        batch.acknowledge()
+        if acknowledges { batch.acknowledge() }
         if result.count >= count { break }
     }
     return result

@@ -165,8 +165,11 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     }
 
     private func awaitPeer(_ channel: any Channel) {
-        phase = .awaitingPeer
+        // With TLS, closing this half is a write. If that meets a reset, the channel ends without reporting an error.
+        isSettled = false
         channel.close(mode: .output, promise: nil)
+        guard channel.isActive else { return }
+        phase = .awaitingPeer
         endTimer.start(on: channel.eventLoop) {
             self.closing.set(.shutdown)
             channel.close(promise: nil)

@@ -119,7 +119,7 @@ final class ConnectionCloser: ChannelDuplexHandler {
         guard acknowledger?.acknowledgedProgress == nil else { return awaitConsumer(channel, until: now + timeout) }
         let sendsStop = acknowledger != nil && readsControls
         if sendsStop, !hasInputEnded { stop(channel, because: "") }
-        halfClosesAt = now + (sendsStop ? min(Self.stopTime, .nanoseconds(timeout.nanoseconds / 2)) : .zero)
+        halfClosesAt = now + (sendsStop ? .nanoseconds(timeout.nanoseconds / 2) : .zero)
         hasRead = false
         awaitEnd(channel, silentSince: now, until: now + timeout)
     }
@@ -154,14 +154,17 @@ final class ConnectionCloser: ChannelDuplexHandler {
     private func awaitEnd(_ channel: any Channel, silentSince: NIODeadline, until deadline: NIODeadline) {
         guard channel.isActive else { return }
         let now = channel.eventLoop.now
-        let isInPacket = hasReadWhileClosing && reader.pendingBytes > 0
+        // A sender on a busy machine can pause inside a packet. A stranger has never completed one.
+        let isStranger = reader.isInsideFirstPacket && !hasReadWhileClosing
+        let isInPacket = reader.pendingBytes > 0 && !isStranger
         let isReceiving = exchange(&hasRead, with: false) || reader.isPaused || isInPacket
         let silentSince = isReceiving ? now : silentSince
-        let isSilent = hasInputEnded || now - silentSince >= min(Self.silence, timeout)
+        let patience = max(min(Self.silence, timeout), .nanoseconds(timeout.nanoseconds / 10))
+        let isSilent = hasInputEnded || now - silentSince >= patience
         let isDone = isSilent && !writer.hasUnsentAnswers && acknowledger?.isBusy != true
         guard now < deadline, !isDone else {
             if isSilent { return channel.close(promise: nil) }
-            onCutOff()
+            if hasReadWhileClosing || reader.isPaused { onCutOff() }
             closing.isLossy.store(true, ordering: .relaxed)
             return channel.reset()
         }
