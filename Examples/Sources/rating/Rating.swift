@@ -28,8 +28,8 @@ struct Serve: AsyncParsableCommand {
         let table: ReplicatedTable<Tariff>
         let load: @Sendable () throws -> [Tariff]
 
-        func run() async throws {
-            try await cancelWhenGracefulShutdown {
+        func run() async {
+            await cancelWhenGracefulShutdown {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     // While the file is damaged, its last version stays in use.
                     do { try table.replaceAll(with: load()) } catch { say("cannot reload the tariffs: \(error)") }

@@ -35,7 +35,7 @@ import Testing
             }
             let refused = counters.value(.connectionsRefused, reason: "total_limit")
             #expect(limit > count ? refused == 0 : refused > 0)
-            if refused > 0 { #expect(await service.lines.show(["connection refused", "total_limit"])) }
+            if refused > 0 { #expect(await service.lines.show(["refused a connection", "limit of \(limit)"])) }
             #expect(
                 await happens {
                     counters.value(.connectionsClosed, reason: "incomplete_packet") == count - refused

@@ -35,10 +35,8 @@ final class ConnectionCloser: ChannelDuplexHandler {
     private var halfClosesAt: NIODeadline?
 
     private static let period = TimeAmount.milliseconds(20)
-    /// The time without a byte after which a peer that does not close has nothing more to send.
+    /// The time without a byte after which a peer that does not close has nothing more to send. A long `timeout` raises it.
     private static let silence = TimeAmount.milliseconds(500)
-    /// The longest time that a peer gets to obey a STOP.
-    private static let stopTime = TimeAmount.seconds(2)
 
     /// - Parameter onCutOff: called if closing interrupts a packet, or the time is over while packets still arrive.
     init(
