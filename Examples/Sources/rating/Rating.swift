@@ -19,7 +19,7 @@ struct Rating: AsyncParsableCommand {
         subcommands: [Serve.self, Rate.self])
 }
 
-/// Reloads the file each second. Followers get only what has changed, and see each version of the file all at once.
+/// Reloads the file each second. Followers receive the changed rows of each reload as one batch.
 struct Serve: AsyncParsableCommand {
     @Argument(help: "A JSON file such as [{\"id\": \"49\", \"price\": 0.02}].") var file: String
     @Argument(help: "The address for followers, such as tcp:127.0.0.1:5600.") var address: String

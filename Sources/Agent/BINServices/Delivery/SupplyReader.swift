@@ -4,7 +4,7 @@ import Synchronization
 
 /// Reads a ``PacketSupply`` ahead on a thread of its own, so that a silent input blocks no task.
 ///
-/// A read cannot be cancelled, so nothing waits for that thread. It ends with its next packet after this object.
+/// A read cannot be cancelled, so the thread can outlive this object. The thread then ends after its next read.
 final class SupplyReader {
     /// A packet or an error of the supply; nil at its end.
     typealias Item = Result<OutgoingPacket?, any Error>

@@ -32,7 +32,7 @@ struct ChangeReaders<Row: Identifiable & Sendable>: Sendable where Row.ID: Senda
     private var readers: [Int: Reader] = [:]
     private var lastNumber = 0
     private var status: Status?
-    /// The number of waiting changes from which on a reader is suspended.
+    /// The number of waiting changes at which a reader is suspended.
     private let limit: Int
 
     init(limit: Int) { self.limit = limit }

@@ -3,9 +3,9 @@ import BINWire
 
 /// The state machine of a follower on one connection. It collects snapshots and batches until they are whole.
 ///
-/// It is apart from the ``CopyState``, so that decoding does not delay look-ups.
+/// This state is separate from the ``CopyState``, so that decoding does not delay look-ups.
 package struct FollowerState<Row: Identifiable & Sendable>: Sendable where Row.ID: Sendable {
-    /// What a packet means for the copy.
+    /// The effect of a packet on the copy.
     package enum Step {
         case snapshotBegins
         /// Whole batches.
@@ -24,7 +24,7 @@ package struct FollowerState<Row: Identifiable & Sendable>: Sendable where Row.I
     private var batch: [RowEdit<Row>] = []
     private var isInBatch = false
 
-    /// The most rows for which a SNAPSHOT reserves memory, because its number is only a claim.
+    /// The maximum number of rows to reserve memory for, because the count in a SNAPSHOT can be wrong.
     private static var reservedRows: Int { 1 << 20 }
 
     init(_ format: RowFormat<Row>, wanted: RowKind?, resuming place: (RowKind, TablePosition)?, maximumRows: Int) {

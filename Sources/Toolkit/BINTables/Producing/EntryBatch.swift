@@ -3,7 +3,7 @@ import BINWire
 /// The changes of one revision, as the entries of UPDATE packets (TB-5).
 @usableFromInline
 package struct EntryBatch: Sendable {
-    /// The most bytes that the key and the fields of a row may have together.
+    /// The maximum size of the key and the fields of a row together, in bytes.
     package static let rowLimit = 65_000
 
     /// The entries of the rows to set, one after the other.

@@ -2,7 +2,7 @@ import BINWire
 
 /// The entries of the latest revisions. All followers read the same log, so a slow one costs no memory of its own.
 struct RevisionLog: Sendable {
-    /// The place up to which a follower has got the log.
+    /// A follower's position in the log.
     struct Cursor: Sendable {
         fileprivate var segment: Int
         fileprivate var offset: Int

@@ -2,14 +2,14 @@ import BINWire
 
 /// The state machine of a producer: its encoded rows, their latest changes, and what each follower gets next.
 ///
-/// A snapshot is no copy of the table. It walks the slots, between the changes that are made meanwhile (TB-9).
+/// A snapshot reads the live table in parts. Changes that are made meanwhile are sent between those parts (TB-9).
 package struct TableSource: Sendable {
     package struct Sizes: Sendable {
-        /// The most bytes of entries in one packet, unless it has only one.
+        /// The maximum size of the entries in one packet, in bytes. A single entry may be larger.
         package var packet = 65_400
-        /// The bytes from which on one call of ``TableSource/next(for:)`` adds no further packet of the log or the snapshot.
+        /// The output size in bytes at which ``TableSource/next(for:)`` stops adding packets.
         package var write = 128 << 10
-        /// The least size of the log. It is as large as the table, because up to there it is cheaper than a snapshot.
+        /// The minimum limit of the log, in bytes. The limit grows with the table, because a snapshot would cost more.
         package var log = 16 << 20
 
         package init() {}
@@ -111,13 +111,13 @@ package struct TableSource: Sendable {
         }
     }
 
-    /// Returns the next packets for a follower; none if it has got everything.
+    /// Returns the next packets for a follower; none if the follower is up to date.
     package func next(for feed: inout Feed) -> [UInt8] {
         var output: [UInt8] = []
         var cursor = feed.cursor.flatMap { log.has($0) ? $0 : nil } ?? beginSnapshot(for: &feed, into: &output)
         defer { feed.cursor = cursor }
         while log.read(at: &cursor, into: &output) {
-            // The rest of this function needs a follower that has got every revision.
+            // The rest of this function needs a follower that has received every revision.
             guard output.count < sizes.write || cursor.revision == revision else { return output }
         }
         if let slot = feed.slot { feed.slot = appendRows(from: slot, to: &output) }

@@ -18,7 +18,7 @@ final class TableServer: Sendable {
     private struct State {
         var source: TableSource
         var followers: [UInt64: Follower] = [:]
-        /// The alarms of the followers that have got everything.
+        /// The alarms of the followers that are up to date.
         var sleepers: [UInt64: Alarm] = [:]
     }
 
@@ -32,7 +32,7 @@ final class TableServer: Sendable {
     private let logger: Logger
     private let state: Mutex<State>
     private let isClosing = Atomic(false)
-    /// Rings when the closing begins, and when a follower has left.
+    /// Rings when ``close()`` is called, and when a follower has left.
     private let progress = Alarm()
 
     private init(_ kind: RowKind, _ listener: PacketListener, _ options: TableOptions) {
@@ -99,7 +99,7 @@ final class TableServer: Sendable {
     func run() async {
         defer { close() }
         await withDiscardingTaskGroup { tasks in
-            // A probe that the closing cuts off is no loss.
+            // The error is ignored, because followers send only requests and probes, never data.
             tasks.addTask { try? await self.listener.serve() }
             tasks.addTask { try? await self.superviseUntilClosed() }
             for await batch in listener.packets {

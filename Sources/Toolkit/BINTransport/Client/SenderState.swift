@@ -23,7 +23,7 @@ struct SenderState: Sendable {
     }
 
     private enum Writer {
-        /// The client is not connected, so a new packet wakes nobody.
+        /// The client is not connected, so new packets stay in the queue.
         case absent
         /// The connection waits for the next packet.
         case asleep

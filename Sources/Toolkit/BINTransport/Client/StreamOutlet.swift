@@ -89,7 +89,7 @@ final class StreamOutlet: PacketOutlet {
             sender.onEvent?(event)
             switch event {
             case .connectFailed(_, let retryIn):
-                // Without packets, a receiver that is away costs nothing. Its time begins with the next packet.
+                // An empty queue cannot lose packets, so the timeout begins only with the next packet.
                 if confirmedBefore != nil, client.outbox.read({ $0.queue.isEmpty }) {
                     deadline = .now + retryIn + sender.drainTimeout
                 }

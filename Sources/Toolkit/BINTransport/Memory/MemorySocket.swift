@@ -13,7 +13,7 @@ final class MemorySocket: ListeningSocket {
     let configuration: PacketListener.Configuration
     /// Its subscribers also learn of the consumer's progress.
     let phase = Published(Phase.open)
-    /// The outlets whose packets the closing waits for.
+    /// The outlets that a closing socket waits for.
     let outlets = Mutex<[ObjectIdentifier: MemoryOutlet]>([:])
 
     init(_ configuration: PacketListener.Configuration) {

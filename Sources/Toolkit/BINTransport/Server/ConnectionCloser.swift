@@ -35,7 +35,7 @@ final class ConnectionCloser: ChannelDuplexHandler {
     private var halfClosesAt: NIODeadline?
 
     private static let period = TimeAmount.milliseconds(20)
-    /// The time without a byte after which a peer that does not close has nothing more to send. A long `timeout` raises it.
+    /// The time without a byte after which a peer counts as finished. A tenth of `timeout` applies if that is longer.
     private static let silence = TimeAmount.milliseconds(500)
 
     /// - Parameter onCutOff: called if closing interrupts a packet, or the time is over while packets still arrive.

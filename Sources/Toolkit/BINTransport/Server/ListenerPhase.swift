@@ -29,7 +29,7 @@ final class ListenerPhase: Sendable {
     /// Returns false if the listener has ended.
     func beginReceiving() -> Bool {
         calls.withLock { calls in
-            // A consumer that begins after the closing gets the whole time.
+            // A consumer that starts after `close()` gets the full timeout.
             if calls == 0, deadline.load(ordering: .relaxed) != .max {
                 deadline.store(endOfDraining, ordering: .relaxed)
             }

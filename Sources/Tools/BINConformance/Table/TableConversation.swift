@@ -4,7 +4,7 @@ import BINWire
 
 /// One connection on which the runner plays the follower of a table (Spec/extensions/table.md).
 struct TableConversation {
-    /// What the packets up to a CURRENT have said.
+    /// A summary of the packets up to a CURRENT.
     struct Answer {
         var snapshot: (kind: RowKind, position: TablePosition)?
         /// The keys that the entries have set, and not removed again.
