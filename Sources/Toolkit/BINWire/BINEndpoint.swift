@@ -73,5 +73,8 @@ public struct BINEndpoint: Hashable, Sendable {
 }
 
 extension BINEndpoint: CustomStringConvertible {
-    public var description: String { "\(transport.rawValue):\(HostAndPort(host, port))" }
+    public var description: String { "\(transport.rawValue):\(hostAndPort)" }
+
+    /// The endpoint without its transport, such as `[::1]:5555`.
+    package var hostAndPort: String { "\(HostAndPort(host, port))" }
 }

@@ -13,6 +13,20 @@ extension [UInt8] {
         unsafe bytes.withUnsafeBytes { unsafe append(contentsOf: $0) }
     }
 
+    /// Replaces the content. That allocates nothing if no other array shares the memory, and its size is about right.
+    @inlinable
+    package mutating func assign(_ bytes: RawSpan) {
+        let length = bytes.byteCount
+        guard length <= capacity, capacity <= 2 * length + 128 else { return self = bytes.array }
+        if length < count {
+            removeLast(count - length)
+        } else if length > count {
+            let rest = bytes.extracting(droppingFirst: count)
+            append(addingCapacity: rest.byteCount) { $0.append(rest) }
+        }
+        unsafe withUnsafeMutableBytes { unsafe $0.baseAddress?.copy(bytes) }
+    }
+
     @inlinable
     package init(littleEndian value: some FixedWidthInteger) {
         self = []
@@ -42,5 +56,19 @@ extension [UInt8] {
     }
 
     /// The bytes as text, with two lowercase hexadecimal digits each.
-    package var hexadecimal: String { map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
+    package var hexadecimal: String {
+        var digits: [UInt8] = []
+        digits.reserveCapacity(2 * count)
+        for byte in self {
+            digits.append((byte >> 4).hexadecimalDigit)
+            digits.append((byte & 15).hexadecimalDigit)
+        }
+        return String(decoding: digits, as: UTF8.self)
+    }
+}
+
+extension UInt8 {
+    /// The lowercase character for a value below 16.
+    @inlinable
+    package var hexadecimalDigit: UInt8 { self &+ (self < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10) }
 }

@@ -71,6 +71,14 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
         self.init(bytes, from: start, to: end, lengths: lengths)
     }
 
+    /// Creates a cursor over a part of a 2.3 packet. The caller must know that the part lies in `bytes`.
+    @inlinable @inline(__always) @unsafe
+    @_lifetime(copy bytes)
+    package init(_ bytes: RawSpan, unchecked range: Range<Int>) {
+        assert(range.lowerBound >= 0 && range.upperBound <= bytes.byteCount)
+        self.init(bytes, from: range.lowerBound, to: range.upperBound, lengths: .short)
+    }
+
     @inlinable @inline(__always)
     @_lifetime(copy bytes)
     init(_ bytes: RawSpan, from start: Int, to end: Int, lengths: Lengths) {
@@ -128,7 +136,7 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     @_lifetime(self: copy self)
     mutating func take(_ length: Int, after prefix: Int) -> Text? {
         let start = unsafe front + prefix
-        guard unsafe length <= limit - start else { return nil }
+        guard unsafe start + length <= limit else { return nil }
         unsafe front = start
         let text = Text(offset: UInt32(truncatingIfNeeded: offset), length: UInt32(truncatingIfNeeded: length))
         skip(length)
@@ -138,7 +146,7 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
     public mutating func readInt32() throws(WireError) -> Int32 {
-        guard remaining >= 4 else { throw WireError(.integerPastEnd, at: offset) }
+        guard unsafe front + 4 <= limit else { throw WireError(.integerPastEnd, at: offset) }
         let value = load(Int32.self)
         skip(4)
         return value
@@ -179,6 +187,22 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     @_lifetime(self: copy self)
     public mutating func readValue32() throws(WireError) -> Int32 { try readValue() }
 
+    /// Reads numbers like ``readValue64()`` until `numbers` is full. Returns false if one of them is damaged.
+    @usableFromInline
+    @_lifetime(self: copy self)
+    package mutating func readValues(into numbers: UnsafeMutableRawBufferPointer) -> Bool {
+        let total = numbers.count / 8
+        guard !hasWideLengths, remaining >= total * 10, let first = numbers.baseAddress else { return total == 0 }
+        var difference: UInt16 = 0
+        for index in 0..<total {
+            difference |= load(UInt16.self, after: index &* 10) ^ 8
+            let number = load(UInt64.self, after: index &* 10 &+ 2)
+            unsafe (first + index &* 8).storeBytes(of: number, as: UInt64.self)
+        }
+        if difference == 0 { skip(total * 10) }
+        return difference == 0
+    }
+
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
     mutating func readValue<Number: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Number {
@@ -212,7 +236,9 @@ public struct FieldCursor: ~Escapable, @unchecked Sendable {
     @inlinable
     @_lifetime(self: copy self)
     public mutating func readBytes(_ count: Int) throws(WireError) -> Text {
-        guard count >= 0, let text = take(count, after: 0) else { throw WireError(.textPastEnd, at: offset) }
+        guard count >= 0, count <= remaining, let text = take(count, after: 0) else {
+            throw WireError(.textPastEnd, at: offset)
+        }
         return text
     }
 }

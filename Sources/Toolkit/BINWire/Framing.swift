@@ -9,13 +9,16 @@ public enum Framing: UInt8, Hashable, Sendable, CaseIterable {
     case v2_3
 
     /// The first four bytes of every packet, `P4CK`, as a little-endian number.
-    public static let magic: UInt32 = 0x4B43_3450
+    @inlinable
+    public static var magic: UInt32 { 0x4B43_3450 }
 
     /// The maximum packet size in bytes of releases up to 3.6.
-    public static let maximumLength = 65535
+    @inlinable
+    public static var maximumLength: Int { 65535 }
 
     /// The maximum packet size in bytes since 4.0: 20 bytes less than before, because a relay may append five integers.
-    package static let maximumLengthSince4_0 = 65515
+    @inlinable
+    package static var maximumLengthSince4_0: Int { 65515 }
 
     /// The maximum UDP payload over IPv4 in bytes.
     public static let maximumDatagram = 65507

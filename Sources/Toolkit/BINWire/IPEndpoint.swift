@@ -12,15 +12,22 @@ public struct IPEndpoint: Hashable, Sendable, BitwiseCopyable {
 
     /// Parses `127.0.0.1:5555` or `[::1]:5555`.
     public init?(_ text: some StringProtocol) {
-        guard let colon = text.lastIndex(of: ":") else { return nil }
-        let digits = text[text.index(after: colon)...]
-        let host = text[..<colon]
-        let isBracketed = host.hasPrefix("[") && host.hasSuffix("]")
-        guard digits.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let port = UInt16(digits),
-            let address = isBracketed ? IPAddress(host.dropFirst().dropLast()) : IPAddress(host),
-            address.isIPv6 == isBracketed
-        else { return nil }
-        self.init(address, port: port)
+        guard let endpoint = IPEndpoint.parse(String(text)) else { return nil }
+        self = endpoint
+    }
+
+    private static func parse(_ text: String) -> IPEndpoint? {
+        text.withBytes { bytes in
+            guard let colon = (0..<bytes.byteCount).last(where: { bytes.uint8(uncheckedAt: $0) == UInt8(ascii: ":") }),
+                let port = bytes.extracting(droppingFirst: colon + 1).decimalValue.flatMap({ UInt16(exactly: $0) })
+            else { return nil }
+            let host = bytes.extracting(first: colon)
+            if let value = IPAddress.dottedDecimal(host) { return IPEndpoint(IPAddress(ipv4: value), port: port) }
+            guard let name = host.validatedString(), name.hasPrefix("["), name.hasSuffix("]"),
+                let address = IPAddress(name.dropFirst().dropLast()), address.isIPv6
+            else { return nil }
+            return IPEndpoint(address, port: port)
+        }
     }
 }
 

@@ -75,6 +75,14 @@ public struct PacketHeader: Hashable, Sendable {
             type: Int32(bitPattern: bytes.uint32(uncheckedAt: nameOffset + nameLength)), undefinedBytes: undefinedBytes)
     }
 
+    /// Returns whether bytes begin with the magic and with their own length, like a whole packet of 2.3.
+    @inlinable @inline(__always)
+    package static func beginsWhole(_ bytes: RawSpan) -> Bool {
+        let length = UInt64(truncatingIfNeeded: bytes.byteCount)
+        return length >= 8 && length <= Framing.maximumLength
+            && bytes.uint64(uncheckedAt: 0) == UInt64(Framing.magic) | length << 32
+    }
+
     /// Reads the header of a datagram, which must be exactly one packet. For 2.1 it also checks the CRC-32.
     @inlinable
     public init(datagram: RawSpan, framing: Framing) throws(WireError) {

@@ -3,6 +3,7 @@
 extension PacketWriter {
     /// Begins a packet and discards an unfinished one.
     /// - Throws: ``WireError/Code/badCapabilityLength`` if `capability` is empty or does not fit.
+    @inlinable
     public mutating func begin(
         capability: String, type: Int32, version: Int16 = 1, framing: Framing = .v2_3
     ) throws(WireError) {

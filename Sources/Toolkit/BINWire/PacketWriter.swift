@@ -10,47 +10,67 @@
 /// try writer.finish(routing: Routing(cluster: 1, source: 1, destination: 2))
 /// try await connection.send(writer.copyBytes())
 /// ```
-///
-/// The buffer is raw memory of a fixed size, because an array would check its uniqueness on every store. This is safe:
-/// every offset is checked before a store, and no pointer leaves this file.
 @safe public struct PacketWriter: ~Copyable {
+    /// The end of the unfinished packet. An encoder works on a copy, which can stay in registers, and then stores that here.
     @usableFromInline
-    let base: UnsafeMutableRawPointer
-    /// The number of bytes written so far, including those of an unfinished packet.
-    @usableFromInline
-    var count = 0
-    @usableFromInline
-    var limit: Int
+    package var cursor: WriteCursor
     @usableFromInline
     var finishedCount = 0
     @usableFromInline
     var framing = Framing.v2_3
-    /// The size of the length field before each string, in bytes.
-    @usableFromInline
-    var lengthSize = 2
     /// The maximum packet size in bytes.
     public let maximumLength: Int
-    /// The number of bytes after the largest packet that ``write(_:in:)`` may overwrite.
     @usableFromInline
-    static var slack: Int { 32 }
+    let ownsBuffer: Bool
+    /// The number of bytes after the largest packet that ``write(_:in:)`` may overwrite.
+    @inlinable
+    package static var slack: Int { 32 }
 
     /// Creates a writer. For peers of release 4.0 and later, pass `Framing.maximumLengthSince4_0`.
     public init(maximumLength: Int = Framing.maximumLength) {
         let capacity = Swift.min(Swift.max(maximumLength, 64), Framing.maximumLength)
         self.maximumLength = capacity
-        self.limit = capacity
-        unsafe self.base = .allocate(byteCount: capacity + PacketWriter.slack, alignment: 16)
+        cursor = unsafe WriteCursor(.allocate(byteCount: capacity + PacketWriter.slack, alignment: 16), limit: capacity)
+        ownsBuffer = true
     }
 
-    deinit {
-        unsafe base.deallocate()
+    /// Creates a writer in memory of the caller, which must outlive the writer. The last ``slack`` bytes hold no packet.
+    @inlinable @unsafe
+    package init(lent buffer: UnsafeMutableRawBufferPointer) {
+        maximumLength = Swift.max(0, buffer.count - PacketWriter.slack)
+        // A writer without room never stores anything, so any address serves.
+        let base = unsafe buffer.baseAddress ?? UnsafeMutableRawPointer(mutating: ("" as StaticString).utf8Start)
+        cursor = unsafe WriteCursor(base, limit: maximumLength)
+        ownsBuffer = false
     }
+
+    @inlinable
+    deinit {
+        if ownsBuffer { unsafe cursor.base.deallocate() }
+    }
+
+    /// Moves an unfinished packet into a buffer for a larger size. Does nothing if the writer already allows that size.
+    @usableFromInline
+    package mutating func enlarge(to length: Int) {
+        guard length > maximumLength else { return }
+        var larger = PacketWriter(maximumLength: length)
+        larger.cursor.copy(written, at: 0)
+        larger.cursor.count = offset
+        larger.cursor.lengthSize = cursor.lengthSize
+        larger.framing = framing
+        self = larger
+    }
+
+    /// The number of bytes that still fit.
+    @inlinable
+    package var room: Int { cursor.room }
 
     /// The finished packet; empty before the first one and after an error.
+    @inlinable
     public var bytes: RawSpan {
         @_lifetime(borrow self)
         borrowing get {
-            let span = unsafe RawSpan(_unsafeStart: base, byteCount: finishedCount)
+            let span = unsafe RawSpan(_unsafeStart: cursor.base, byteCount: finishedCount)
             return unsafe _overrideLifetime(span, borrowing: self)
         }
     }
@@ -59,13 +79,15 @@
     @inlinable
     package var written: RawSpan {
         @_lifetime(borrow self)
-        borrowing get { unsafe _overrideLifetime(RawSpan(_unsafeStart: base, byteCount: count), borrowing: self) }
+        borrowing get {
+            unsafe _overrideLifetime(RawSpan(_unsafeStart: cursor.base, byteCount: offset), borrowing: self)
+        }
     }
 
     public func copyBytes() -> [UInt8] { bytes.array }
 
     @inlinable
-    public var offset: Int { count }
+    public var offset: Int { cursor.count }
 
     /// Begins a packet and discards an unfinished one.
     /// - Parameters:
@@ -78,182 +100,96 @@
     ) throws(WireError) {
         finishedCount = 0
         self.framing = framing
-        lengthSize = framing.textLengthSize
-        limit = maximumLength
+        cursor.lengthSize = framing.textLengthSize
         let nameLength = capability.byteCount
-        guard nameLength > 0, framing.fixedHeaderSize + nameLength + 4 <= limit else {
+        guard nameLength > 0, framing.fixedHeaderSize + nameLength + 4 <= maximumLength else {
             throw WireError(.badCapabilityLength, at: framing.fixedHeaderSize - framing.textLengthSize)
         }
-        store32(Framing.magic, at: 0)
-        store32(0, at: 4)
+        cursor.store32(Framing.magic, at: 0)
+        cursor.store32(0, at: 4)
         switch framing {
         case .v2_1:
-            store32(UInt32(truncatingIfNeeded: nameLength), at: 8)
+            cursor.store32(UInt32(truncatingIfNeeded: nameLength), at: 8)
         case .v2_2:
-            store16(UInt16(truncatingIfNeeded: undefinedBytes), at: 6)
-            store16(UInt16(bitPattern: version), at: 8)
-            store16(UInt16(truncatingIfNeeded: undefinedBytes >> 16), at: 10)
-            store32(UInt32(truncatingIfNeeded: nameLength), at: 12)
+            cursor.store16(UInt16(truncatingIfNeeded: undefinedBytes), at: 6)
+            cursor.store16(UInt16(bitPattern: version), at: 8)
+            cursor.store16(UInt16(truncatingIfNeeded: undefinedBytes >> 16), at: 10)
+            cursor.store32(UInt32(truncatingIfNeeded: nameLength), at: 12)
         case .v2_3:
-            store16(UInt16(bitPattern: version), at: 8)
-            store16(UInt16(truncatingIfNeeded: nameLength), at: 10)
+            cursor.store16(UInt16(bitPattern: version), at: 8)
+            cursor.store16(UInt16(truncatingIfNeeded: nameLength), at: 10)
         }
-        copy(capability, at: framing.fixedHeaderSize)
+        cursor.copy(capability, at: framing.fixedHeaderSize)
         let typeOffset = framing.fixedHeaderSize + nameLength
-        store32(UInt32(bitPattern: type), at: typeOffset)
-        count = typeOffset + 4
+        cursor.store32(UInt32(bitPattern: type), at: typeOffset)
+        cursor.count = typeOffset + 4
     }
 
     @inlinable @inline(__always)
-    public mutating func write(_ value: Int32) throws(WireError) {
-        guard limit &- count >= 4 else { throw WireError(.packetFull, at: count) }
-        store32(UInt32(bitPattern: value), at: count)
-        count &+= 4
-    }
-
-    /// Appends the length of a string. Throws an error if the string itself would not fit.
-    @inlinable @inline(__always)
-    mutating func beginText(_ length: Int) throws(WireError) {
-        guard limit &- count >= length &+ lengthSize else { throw WireError(.packetFull, at: count) }
-        // If the length has two bytes, the string overwrites the other two.
-        store32(UInt32(truncatingIfNeeded: length), at: count)
-        count &+= lengthSize
-    }
+    public mutating func write(_ value: Int32) throws(WireError) { try cursor.write(value) }
 
     /// Appends a length-prefixed string.
     @inlinable @inline(__always)
-    public mutating func write(_ text: RawSpan) throws(WireError) {
-        try beginText(text.byteCount)
-        copy(text, at: count)
-        count &+= text.byteCount
-    }
+    public mutating func write(_ text: RawSpan) throws(WireError) { try cursor.write(text) }
 
     /// Copies the string `text` from `source`, and appends it with its length.
     @inlinable @inline(__always)
     public mutating func write(_ text: Text, in source: RawSpan) throws(WireError) {
-        let start = Int(text.offset)
-        let length = Int(text.length)
-        let size = PacketWriter.slack
-        guard length <= size, start &+ size <= source.byteCount, limit &- count >= length &+ lengthSize else {
-            count = try unsafe PacketWriter.copy(text, in: source, to: base, at: count, limit, lengthSize)
-            return
-        }
-        // Copying a whole block is faster than copying the exact length. The next field overwrites the bytes after the
-        // text.
-        store32(UInt32(truncatingIfNeeded: length), at: count)
-        count &+= lengthSize
-        unsafe source.withUnsafeBytes { bytes in
-            let block = unsafe bytes.loadUnaligned(fromByteOffset: start, as: SIMD4<UInt64>.self)
-            unsafe base.storeBytes(of: block, toByteOffset: count, as: SIMD4<UInt64>.self)
-        }
-        count &+= length
-    }
-
-    /// Writes a text of any length at `count`. Returns the offset after it. Takes the writer's fields as parameters, so
-    /// that the writer itself can stay in registers.
-    @usableFromInline @inline(never)
-    static func copy(
-        _ text: Text, in source: RawSpan, to base: UnsafeMutableRawPointer, at count: Int, _ limit: Int,
-        _ lengthSize: Int
-    ) throws(WireError) -> Int {
-        let bytes = try text.bytes(in: source)
-        guard limit &- count >= bytes.byteCount &+ lengthSize else { throw WireError(.packetFull, at: count) }
-        unsafe base.storeBytes(of: text.length.littleEndian, toByteOffset: count, as: UInt32.self)
-        let start = unsafe base + count + lengthSize
-        unsafe bytes.withUnsafeBytes { bytes in
-            if let first = bytes.baseAddress { unsafe start.copyMemory(from: first, byteCount: bytes.count) }
-        }
-        return count &+ lengthSize &+ bytes.byteCount
+        try cursor.write(text, in: source)
     }
 
     /// Appends a 64-bit number as a string of 8 bytes, little-endian.
     @inlinable @inline(__always)
-    public mutating func writeValue(_ value: UInt64) throws(WireError) {
-        try beginText(8)
-        store64(value, at: count)
-        count &+= 8
-    }
+    public mutating func writeValue(_ value: UInt64) throws(WireError) { try cursor.writeValue(value) }
 
     /// Appends a 32-bit number as a string of 4 bytes, little-endian.
     @inlinable @inline(__always)
-    public mutating func writeValue(_ value: UInt32) throws(WireError) {
-        try beginText(4)
-        store32(value, at: count)
-        count &+= 4
-    }
+    public mutating func writeValue(_ value: UInt32) throws(WireError) { try cursor.writeValue(value) }
 
     /// Appends bytes without a length field.
     @inlinable
-    public mutating func writeRaw(_ bytes: RawSpan) throws(WireError) {
-        guard limit &- count >= bytes.byteCount else { throw WireError(.packetFull, at: count) }
-        copy(bytes, at: count)
-        count &+= bytes.byteCount
-    }
+    public mutating func writeRaw(_ bytes: RawSpan) throws(WireError) { try cursor.writeRaw(bytes) }
 
     /// Overwrites the integer at `offset`, which must already be written.
     @inlinable
-    public mutating func patch(_ value: Int32, at offset: Int) {
-        precondition(offset >= 0 && offset <= count - 4, "only written bytes can be patched")
-        store32(UInt32(bitPattern: value), at: offset)
-    }
+    public mutating func patch(_ value: Int32, at offset: Int) { cursor.patch(value, at: offset) }
 
     /// Overwrites the version in the header of an unfinished packet.
+    @inlinable
     package mutating func patch(version: Int16) {
-        if framing != .v2_1 { store16(UInt16(bitPattern: version), at: 8) }
+        if framing != .v2_1 { cursor.store16(UInt16(bitPattern: version), at: 8) }
     }
 
     /// Discards the finished packet, so that ``bytes`` is empty until the next one.
+    @inlinable
     package mutating func forget() { finishedCount = 0 }
 
     /// Removes all bytes from `offset` on.
-    package mutating func rewind(to offset: Int) {
-        precondition(offset >= 0 && offset <= count, "only written bytes can be removed")
-        count = offset
-    }
+    @inlinable
+    package mutating func rewind(to offset: Int) { cursor.rewind(to: offset) }
 
     /// Appends `routing` as the trailer, unless it is nil, and fills in the length or checksum.
-    @inlinable
+    @inlinable @inline(__always)
     public mutating func finish(routing: Routing? = nil) throws(WireError) {
+        var cursor = cursor
         if let routing {
-            try write(routing.cluster)
-            if let destinationCluster = routing.destinationCluster { try write(destinationCluster) }
-            try write(routing.source)
-            try write(routing.destination)
+            try cursor.write(routing.cluster)
+            if let destinationCluster = routing.destinationCluster { try cursor.write(destinationCluster) }
+            try cursor.write(routing.source)
+            try cursor.write(routing.destination)
         }
+        let count = cursor.count
         switch framing {
         case .v2_1:
-            let body = unsafe RawSpan(_unsafeStart: UnsafeRawPointer(base) + 8, byteCount: count - 8)
-            store32(Checksum.compute(body), at: 4)
+            let body = unsafe RawSpan(_unsafeStart: UnsafeRawPointer(cursor.base) + 8, byteCount: count - 8)
+            cursor.store32(Checksum.compute(body), at: 4)
         case .v2_2:
-            store16(UInt16(truncatingIfNeeded: count), at: 4)
+            cursor.store16(UInt16(truncatingIfNeeded: count), at: 4)
         case .v2_3:
-            store32(UInt32(truncatingIfNeeded: count), at: 4)
+            cursor.store32(UInt32(truncatingIfNeeded: count), at: 4)
         }
+        self.cursor.count = count
         finishedCount = count
-    }
-
-    @inlinable @inline(__always)
-    mutating func store16(_ value: UInt16, at offset: Int) {
-        unsafe base.storeBytes(of: value.littleEndian, toByteOffset: offset, as: UInt16.self)
-    }
-
-    @inlinable @inline(__always)
-    mutating func store32(_ value: UInt32, at offset: Int) {
-        unsafe base.storeBytes(of: value.littleEndian, toByteOffset: offset, as: UInt32.self)
-    }
-
-    @inlinable @inline(__always)
-    mutating func store64(_ value: UInt64, at offset: Int) {
-        unsafe base.storeBytes(of: value.littleEndian, toByteOffset: offset, as: UInt64.self)
-    }
-
-    @inlinable @inline(__always)
-    mutating func copy(_ bytes: RawSpan, at offset: Int) {
-        unsafe bytes.withUnsafeBytes { source in
-            if let start = source.baseAddress {
-                unsafe (base + offset).copyMemory(from: start, byteCount: source.count)
-            }
-        }
     }
 }
 

@@ -31,15 +31,15 @@ extension RawSpan {
         let count = byteCount
         guard count == other.byteCount else { return false }
         var offset = 0
-        while offset &+ 8 <= count {
+        guard count >= 8 else {
+            while offset < count, uint8(uncheckedAt: offset) == other.uint8(uncheckedAt: offset) { offset &+= 1 }
+            return offset == count
+        }
+        while offset &+ 8 < count {
             guard uint64(uncheckedAt: offset) == other.uint64(uncheckedAt: offset) else { return false }
             offset &+= 8
         }
-        while offset < count {
-            guard uint8(uncheckedAt: offset) == other.uint8(uncheckedAt: offset) else { return false }
-            offset &+= 1
-        }
-        return true
+        return uint64(uncheckedAt: count &- 8) == other.uint64(uncheckedAt: count &- 8)
     }
 
     @inlinable
@@ -48,5 +48,18 @@ extension RawSpan {
     @inlinable @inline(__always)
     package func isEqual(_ text: StaticString) -> Bool {
         byteCount == text.utf8CodeUnitCount && text.withUTF8Buffer { unsafe isEqual($0.span.bytes) }
+    }
+}
+
+extension RawSpan {
+    /// The number that the bytes spell in decimal digits; nil for any other text, and for a number that is too large.
+    package var decimalValue: Int64? {
+        var value: Int64 = 0
+        for index in 0..<byteCount {
+            let digit = Int64(uint8(uncheckedAt: index) &- UInt8(ascii: "0"))
+            guard digit <= 9, value <= (.max - digit) / 10 else { return nil }
+            value = value * 10 + digit
+        }
+        return isEmpty ? nil : value
     }
 }

@@ -14,7 +14,12 @@ public struct Routing: Hashable, Sendable {
     public var destinationCluster: Int32?
 
     /// The value of ``destination`` in packets to another cluster, which do not name a node.
-    public static let bridgeDestination = Int32(bitPattern: 0xC000_0000)
+    @inlinable
+    public static var bridgeDestination: Int32 { Int32(bitPattern: 0xC000_0000) }
+
+    /// The trailer of a user's message, unless the user names another one.
+    @inlinable
+    package static var betweenPrograms: Routing { Routing(cluster: 1, source: 1, destination: 2) }
 
     /// Creates the trailer of a packet inside a cluster.
     @inlinable @inline(__always)
@@ -41,21 +46,26 @@ public struct Routing: Hashable, Sendable {
     /// Reads the trailer from the end of a packet.
     @inlinable @inline(__always)
     public init(trailerOf bytes: RawSpan, header: PacketHeader) throws(WireError) {
-        let end = header.length
-        guard end <= bytes.byteCount, end - header.bodyOffset >= 12 else {
-            throw WireError(.trailerMissing, at: header.bodyOffset)
-        }
-        let last = Int32(bitPattern: bytes.uint32(uncheckedAt: end - 4))
+        guard header.length <= bytes.byteCount else { throw WireError(.trailerMissing, at: header.bodyOffset) }
+        try self.init(trailerOf: bytes.extracting(first: header.length), after: header.bodyOffset)
+    }
+
+    /// Reads the trailer of exactly one packet, whose body begins at `start`.
+    @inlinable @inline(__always)
+    package init(trailerOf bytes: RawSpan, after start: Int) throws(WireError) {
+        let end = bytes.byteCount
+        guard start >= 0, end &- start >= 12 else { throw WireError(.trailerMissing, at: start) }
+        let last = Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 4))
         if last == Routing.bridgeDestination {
-            guard end - header.bodyOffset >= 16 else { throw WireError(.trailerMissing, at: header.bodyOffset) }
+            guard end &- start >= 16 else { throw WireError(.trailerMissing, at: start) }
             self.init(
-                bridgeFrom: Int32(bitPattern: bytes.uint32(uncheckedAt: end - 16)),
-                to: Int32(bitPattern: bytes.uint32(uncheckedAt: end - 12)),
-                source: Int32(bitPattern: bytes.uint32(uncheckedAt: end - 8)))
+                bridgeFrom: Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 16)),
+                to: Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 12)),
+                source: Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 8)))
         } else {
             self.init(
-                cluster: Int32(bitPattern: bytes.uint32(uncheckedAt: end - 12)),
-                source: Int32(bitPattern: bytes.uint32(uncheckedAt: end - 8)), destination: last)
+                cluster: Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 12)),
+                source: Int32(bitPattern: bytes.uint32(uncheckedAt: end &- 8)), destination: last)
         }
     }
 

@@ -127,6 +127,13 @@ public struct StreamSplitter: Sendable {
         return unsafe _overrideLifetime(carry.span.bytes, borrowing: self)
     }
 
+    /// Gives away the packet that spans several chunks, which must be the last result of ``next(in:at:)``.
+    package mutating func takeGathered() -> [UInt8] {
+        streamOffset += UInt64(carry.count)
+        deliveredFromCarry = false
+        return exchange(&carry, with: [])
+    }
+
     /// Returns the next packet of the chunk without copying it. Buffers an incomplete packet at the end.
     private mutating func nextFromChunk(_ chunk: RawSpan, _ position: inout Int) throws(WireError) -> Frame? {
         let available = chunk.byteCount - position
@@ -144,7 +151,9 @@ public struct StreamSplitter: Sendable {
             position += length
             streamOffset += UInt64(length)
             return Frame(header: header, chunkOffset: start)
-        case .packet, .unknown:
+        case let expectation:
+            // A peer that announces a large packet must send a part of it before it costs that memory.
+            if case .packet(let length) = expectation, length <= 8 * available { carry.reserveCapacity(length) }
             carry.append(rest)
             position = chunk.byteCount
             return nil

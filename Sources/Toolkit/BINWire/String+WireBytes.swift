@@ -42,8 +42,15 @@ extension String {
     }
 
     /// If this were inlined, each call of ``withBytes(_:)`` would retain and release the string.
-    @usableFromInline @inline(never)
+    @usableFromInline @inline(never) @_effects(releasenone)
     func copyBytes() -> [UInt8] { Array(utf8) }
+
+    /// Compares the bytes. Swift's `==` takes longer, and ignores differences in Unicode normalisation.
+    @inlinable @inline(__always)
+    package func hasBytes(of other: borrowing String) -> Bool {
+        guard utf8.count == other.utf8.count else { return false }
+        return withBytes { own in other.withBytes { own.isEqual($0) } }
+    }
 
     package init(wire bytes: [UInt8]) { unsafe self.init(wire: bytes.span.bytes) }
 

@@ -47,9 +47,9 @@ public struct Text: Hashable, Sendable, BitwiseCopyable {
 
 extension RawSpan {
     /// Returns the bytes of this span as a string, or nil if they are not UTF-8.
+    @inlinable
     public func validatedString() -> String? {
-        // `String(validating:as:)` is generic code in the standard library, and takes several times as long.
-        guard let text = try? unsafe UTF8Span(validating: _unsafeView(as: UInt8.self)) else { return nil }
-        return String(copying: text)
+        // `String(validating:as:)` and `UTF8Span` take up to several times as long.
+        unsafe withUnsafeBytes { unsafe String._tryFromUTF8($0.assumingMemoryBound(to: UInt8.self)) }
     }
 }
