@@ -1,3 +1,5 @@
+import BINWire
+
 extension CaptureTime {
     /// Parses seconds since 1970, or a date and time such as `2026-11-22 12:01` or `2026-11-22 12:01:56.5`.
     /// - Parameter clock: the clock of the time, unless a zone such as `+01`, `Z` or `UTC` follows.
@@ -19,18 +21,27 @@ extension CaptureTime {
 
     /// Parses a decimal number of seconds since 1970. Digits after the ninth decimal are ignored.
     package init?(seconds text: some StringProtocol) {
-        let isNegative = text.hasPrefix("-")
-        let parts = text.dropFirst(isNegative ? 1 : 0).split(separator: ".", omittingEmptySubsequences: false)
-        guard (1...2).contains(parts.count), parts.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy(isDigit) }),
-            let seconds = Int64(parts[0])
-        else { return nil }
-        let fraction = parts.count == 2 ? parts[1].prefix(9) : "0"
-        guard let digits = Int64(fraction) else { return nil }
-        let nanoseconds = (fraction.count..<9).reduce(digits) { value, _ in value * 10 }
+        guard let nanoseconds = String(text).withBytes(Self.nanoseconds) else { return nil }
+        self.init(nanosecondsSinceEpoch: nanoseconds)
+    }
+
+    private static func nanoseconds(inSeconds text: RawSpan) -> Int64? {
+        let isNegative = text.extracting(first: 1).isEqual("-")
+        let number = text.extracting(droppingFirst: isNegative ? 1 : 0)
+        let point = (0..<number.byteCount).first { number.uint8(uncheckedAt: $0) == UInt8(ascii: ".") }
+        guard let seconds = number.extracting(first: point ?? number.byteCount).decimalValue else { return nil }
+        var nanoseconds: Int64 = 0
+        if let point {
+            let fraction = number.extracting(droppingFirst: point + 1)
+            guard let digits = fraction.extracting(first: 9).decimalValue,
+                (0..<fraction.byteCount).allSatisfy({ isDigit(fraction.uint8(uncheckedAt: $0)) })
+            else { return nil }
+            nanoseconds = (min(9, fraction.byteCount)..<9).reduce(digits) { value, _ in value * 10 }
+        }
         let (product, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
         let (sum, sumOverflow) = product.addingReportingOverflow(nanoseconds)
         guard !overflow, !sumOverflow else { return nil }
-        self.init(nanosecondsSinceEpoch: isNegative ? -sum : sum)
+        return isNegative ? -sum : sum
     }
 }
 

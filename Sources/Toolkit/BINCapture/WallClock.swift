@@ -38,14 +38,21 @@ package struct WallClock: Hashable, Sendable {
     /// - Parameter decimals: the decimals of the seconds, 0 to 9.
     package func text(_ time: CaptureTime, decimals: Int = 0, hasDate: Bool = true) -> String {
         let (seconds, nanoseconds) = max(0, time.nanosecondsSinceEpoch).quotientAndRemainder(dividingBy: 1_000_000_000)
-        let fraction = "\(1_000_000_000 + nanoseconds)".dropFirst().prefix(decimals)
-        return text(secondsSinceEpoch: seconds, fraction: decimals > 0 ? ".\(fraction)" : "", hasDate: hasDate)
+        let fraction = unsafe String(unsafeUninitializedCapacity: 10) { digits in
+            var rest = nanoseconds
+            for index in (1...9).reversed() {
+                unsafe digits[index] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            }
+            unsafe digits[0] = UInt8(ascii: ".")
+            return decimals > 0 ? 1 + min(decimals, 9) : 0
+        }
+        return text(secondsSinceEpoch: seconds, fraction: fraction, hasDate: hasDate)
     }
 
     package func text(secondsSinceEpoch seconds: Int64, fraction: String = "", hasDate: Bool = true) -> String {
         let offset = offset(at: seconds)
-        let date = CalendarTime.text(seconds + offset)
-        return (hasDate ? date : String(date.suffix(8))) + fraction + WallClock.name(of: offset)
+        return CalendarTime.text(seconds + offset, hasDate: hasDate, followedBy: fraction, WallClock.name(of: offset))
     }
 
     /// Returns the nanoseconds since midnight.

@@ -60,7 +60,11 @@ private struct DescribedFields: FieldSource {
         return fields
     }
 
-    var names: [String] { Array(values.keys) }
+    func has(_ name: String) -> Bool { values[name] != nil }
+
+    func name(besides fields: ArraySlice<StaticString>) -> String? {
+        values.keys.sorted().first { name in !fields.contains { $0.description == name } }
+    }
 
     func integer(_ name: String, _ meaning: Meaning) -> Int64? {
         if case .number(let number)? = values[name] { number } else { nil }

@@ -111,7 +111,8 @@ import Testing
         packer.flush { envelope = Array(copying: $0) }
         for release in [Release.newest, nil] {
             var consumer = ReplicationConsumer(release: release)
-            #expect(try consumer.events(of: envelope).map(\.change) == counts.map { .profileCounts($0) })
+            #expect(
+                try consumer.events(of: envelope).map(\.change) == counts.map { .profileCounts(ReceivedCounts($0)) })
             var damaged = envelope
             damaged[40] ^= 1
             #expect(throws: DecodingFailure.self) { try consumer.events(of: damaged) }

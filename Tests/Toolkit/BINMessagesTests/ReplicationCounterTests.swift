@@ -18,12 +18,12 @@ import Testing
     }
 
     private static func profiles(_ event: ReplicationEvent) -> [ProfileCount] {
-        if case .profileCounts(let counts) = event.change { counts } else { [] }
+        if case .profileCounts(let counts) = event.change { Array(counts) } else { [] }
     }
 
     private static func pipes(_ event: ReplicationEvent) -> [PipeCount] {
         switch event.change {
-        case .pipeCounts(let pipes): pipes
+        case .pipeCounts(let pipes): Array(pipes)
         case .bridgeAggregate(let aggregate): aggregate.pipes
         default: []
         }

@@ -13,9 +13,28 @@ package struct JSONFields: FieldSource {
         self.composer = composer
     }
 
-    package var names: [String] {
-        guard case .object(let members) = object else { return [] }
-        return members.map(\.name).filter { !$0.hasSuffix("Text") || exactDigits(String($0.dropLast(4))) == nil }
+    package func has(_ name: String) -> Bool { object[name] != nil && !isCompanion(name) }
+
+    package func name(besides fields: ArraySlice<StaticString>) -> String? {
+        guard case .object(let members) = object else { return nil }
+        // Members usually have the order of the fields.
+        var expected = fields.startIndex
+        for index in members.indices {
+            let found = members[index].name.withBytes { name in
+                fields[expected...].firstIndex { name.isEqual($0) } ?? fields.firstIndex { name.isEqual($0) }
+            }
+            if let found {
+                expected = found + 1
+            } else if !isCompanion(members[index].name) {
+                return members[index].name
+            }
+        }
+        return nil
+    }
+
+    /// Returns whether a member only repeats the digits of a large integer.
+    private func isCompanion(_ name: String) -> Bool {
+        name.hasSuffix("Text") && exactDigits(String(name.dropLast(4))) != nil
     }
 
     /// Returns the digits that come as a text beside a large integer.
@@ -26,6 +45,7 @@ package struct JSONFields: FieldSource {
 
     /// Returns whether a large number is written as tools write a `Double`: exactly, with an exponent, or filled with zeros.
     private static func mayBeRounded(_ digits: String) -> Bool {
+        if let number = Int64(digits), number.magnitude < 1 << 53 { return false }
         guard let whole = Int128(digits) else { return true }
         guard whole.magnitude >= 1 << 53 else { return false }
         let filling = digits.drop { $0 == "-" }.dropFirst(whole.magnitude < 100_000_000_000_000_000 ? 16 : 17)
@@ -35,8 +55,9 @@ package struct JSONFields: FieldSource {
 
     /// Returns the value of a field, and notes what to say if it does not fit.
     func value(_ name: String, _ expected: StaticString) -> JSONValue? {
-        composer.latestField = (name, object[name], expected)
-        return object[name]
+        let value = object[name]
+        composer.latestField = (name, value, expected)
+        return value
     }
 
     package func integer(_ name: String, _ meaning: Meaning) -> Int64? {

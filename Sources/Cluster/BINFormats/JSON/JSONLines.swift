@@ -36,6 +36,16 @@ package struct JSONLines: ~Copyable {
 
     /// Returns the next value, or nil at the end.
     package mutating func next() throws(CaptureError) -> Item? {
+        let item = try nextBeginning()
+        guard case .text(let first)? = item else { return item }
+        return try completed(first)
+    }
+
+    /// Whether the next line is in memory, so that reading it cannot block.
+    var hasLine: Bool { pending != nil || lineBreak() != nil }
+
+    /// Returns the first line of the next value. Unless that is valid JSON, pass it to ``completed(_:)``.
+    mutating func nextBeginning() throws(CaptureError) -> Item? {
         while let item = try nextLine() {
             line = linesRead
             guard case .text(var text) = item else { return item }
@@ -46,13 +56,13 @@ package struct JSONLines: ~Copyable {
                     return .notText
                 }
             }
-            if text.contains(where: { $0 > 0x20 }) { return try completed(text) }
+            if text.contains(where: { $0 > 0x20 }) { return .text(text) }
         }
         return nil
     }
 
     /// Appends lines until all brackets are closed. An opening brace in the first column begins the next value.
-    private mutating func completed(_ first: [UInt8]) throws(CaptureError) -> Item {
+    mutating func completed(_ first: [UInt8]) throws(CaptureError) -> Item {
         var (text, depth) = (first, Self.openBrackets(in: first))
         let isArray = first.first { $0 > 0x20 } == UInt8(ascii: "[")
         var isTooLong = false

@@ -1,4 +1,5 @@
 import BINMessages
+import BINWire
 
 package struct JSONError: Error, CustomStringConvertible {
     package var offset: Int
@@ -15,7 +16,7 @@ package enum JSONParser {
     package static func parse(_ bytes: [UInt8], isStrict: Bool = true) throws(JSONError) -> JSONValue {
         var scanner = JSONScanner(bytes.span.bytes)
         let value = try value(&scanner, depth: 0, isStrict)
-        skipSpaces(&scanner)
+        scanner.skipBlanks()
         guard scanner.isAtEnd else { throw error("unexpected text after the value", scanner) }
         return value
     }
@@ -24,16 +25,16 @@ package enum JSONParser {
     /// - Parameter path: the index of the member or element at each depth.
     static func offset(of path: [Int], in bytes: [UInt8]) -> Int {
         var scanner = JSONScanner(bytes.span.bytes)
-        skipSpaces(&scanner)
+        scanner.skipBlanks()
         for index in path {
             // In an object, the names are skipped like values.
             let skipped = scanner.take(UInt8(ascii: "[")) || !scanner.take(UInt8(ascii: "{")) ? index : 2 * index + 1
             for _ in 0..<skipped {
                 _ = try? value(&scanner, depth: 0, false)
-                skipSpaces(&scanner)
+                scanner.skipBlanks()
                 _ = scanner.take(UInt8(ascii: ",")) || scanner.take(UInt8(ascii: ":"))
             }
-            skipSpaces(&scanner)
+            scanner.skipBlanks()
         }
         return scanner.position
     }
@@ -42,27 +43,22 @@ package enum JSONParser {
         JSONError(offset: scanner.position, reason: reason)
     }
 
-    private static func skipSpaces(_ scanner: inout JSONScanner) {
-        scanner.take { $0 == 0x20 || $0 == 0x0A || $0 == 0x0D || $0 == 0x09 }
-    }
-
     private static func value(_ scanner: inout JSONScanner, depth: Int, _ isStrict: Bool) throws(JSONError) -> JSONValue
     {
-        skipSpaces(&scanner)
+        scanner.skipBlanks()
         guard depth <= depthLimit else { throw error("arrays and objects are nested too deeply", scanner) }
         if scanner.take(UInt8(ascii: "{")) { return .object(try members(&scanner, depth: depth + 1, isStrict)) }
         if scanner.take(UInt8(ascii: "[")) { return .array(try elements(&scanner, depth: depth + 1, isStrict)) }
         if scanner.next == UInt8(ascii: "\"") { return .string(try string(&scanner)) }
         let start = scanner.position
-        let word = scanner.take {
-            $0 > 0x20 && $0 != UInt8(ascii: ",") && $0 != UInt8(ascii: "]") && $0 != UInt8(ascii: "}")
-        }
-        switch word {
+        let word = scanner.word()
+        if isNumber(word) { return .number(String(ascii: word)) }
+        switch word.validatedString() {
         case "true": return .bool(true)
         case "false": return .bool(false)
         case "null": return .null
-        case _ where isNumber(word): return .number(word)
-        case "NaN", "Infinity", "-Infinity": throw JSONError(offset: start, reason: "\(word) needs quotes in JSON")
+        case let name? where ["NaN", "Infinity", "-Infinity"].contains(name):
+            throw JSONError(offset: start, reason: "\(name) needs quotes in JSON")
         default: throw JSONError(offset: start, reason: "expected a value")
         }
     }
@@ -78,22 +74,23 @@ package enum JSONParser {
         var members: [(name: String, value: JSONValue)] = []
         // Only large objects pay for a set. Without it, their time would grow with the square of their size.
         var laterNames: Set<[UInt8]> = []
-        skipSpaces(&scanner)
+        scanner.skipBlanks()
         if scanner.take(UInt8(ascii: "}")) { return members }
+        members.reserveCapacity(4)
         repeat {
-            skipSpaces(&scanner)
+            scanner.skipBlanks()
             guard scanner.next != UInt8(ascii: "}") else { throw error("a comma stands before '}'", scanner) }
             let name = try string(&scanner)
             if isStrict,
-                members.prefix(32).contains(where: { $0.name.utf8.elementsEqual(name.utf8) })
+                members.position(of: name, among: 32) != nil
                     || (members.count >= 32 && !laterNames.insert(Array(name.utf8)).inserted)
             {
                 throw error("the object has two members named '\(name)'", scanner)
             }
-            skipSpaces(&scanner)
+            scanner.skipBlanks()
             guard scanner.take(UInt8(ascii: ":")) else { throw error("expected ':'", scanner) }
             members.append((name, try value(&scanner, depth: depth, isStrict)))
-            skipSpaces(&scanner)
+            scanner.skipBlanks()
         } while scanner.take(UInt8(ascii: ","))
         guard scanner.take(UInt8(ascii: "}")) else { throw error("expected ',' or '}'", scanner) }
         return members
@@ -103,37 +100,40 @@ package enum JSONParser {
         -> [JSONValue]
     {
         var elements: [JSONValue] = []
-        skipSpaces(&scanner)
+        scanner.skipBlanks()
         if scanner.take(UInt8(ascii: "]")) { return elements }
         repeat {
             elements.append(try value(&scanner, depth: depth, isStrict))
-            skipSpaces(&scanner)
+            scanner.skipBlanks()
         } while scanner.take(UInt8(ascii: ","))
         guard scanner.take(UInt8(ascii: "]")) else { throw error("expected ',' or ']'", scanner) }
         return elements
     }
 
     /// Returns whether `text` is a JSON number, which has no leading zeros.
-    private static func isNumber(_ text: String) -> Bool {
-        var rest = text.utf8[...]
-        func digits() -> Int {
-            let count = rest.prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }.count
-            rest = rest.dropFirst(count)
-            return count
+    private static func isNumber(_ text: RawSpan) -> Bool {
+        var position = 0
+        func take(_ first: Unicode.Scalar, or second: Unicode.Scalar) -> Bool {
+            guard position < text.byteCount else { return false }
+            let byte = text.uint8(uncheckedAt: position)
+            guard byte == UInt8(ascii: first) || byte == UInt8(ascii: second) else { return false }
+            position += 1
+            return true
         }
-        if rest.first == UInt8(ascii: "-") { rest.removeFirst() }
-        let hasLeadingZero = rest.first == UInt8(ascii: "0")
-        let count = digits()
-        guard count > 0, !hasLeadingZero || count == 1 else { return false }
-        if rest.first == UInt8(ascii: ".") {
-            rest.removeFirst()
-            guard digits() > 0 else { return false }
+        func takeDigits() -> Bool {
+            let start = position
+            while position < text.byteCount, text.uint8(uncheckedAt: position) &- UInt8(ascii: "0") <= 9 {
+                position += 1
+            }
+            return position > start
         }
-        if rest.first == UInt8(ascii: "e") || rest.first == UInt8(ascii: "E") {
-            rest.removeFirst()
-            if rest.first == UInt8(ascii: "+") || rest.first == UInt8(ascii: "-") { rest.removeFirst() }
-            guard digits() > 0 else { return false }
+        _ = take("-", or: "-")
+        guard take("0", or: "0") || takeDigits() else { return false }
+        if take(".", or: "."), !takeDigits() { return false }
+        if take("e", or: "E") {
+            _ = take("+", or: "-")
+            guard takeDigits() else { return false }
         }
-        return rest.isEmpty
+        return position == text.byteCount
     }
 }

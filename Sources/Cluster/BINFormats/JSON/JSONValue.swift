@@ -1,7 +1,7 @@
 import BINWire
 
 /// A JSON value. Numbers keep their text, so that 64-bit integers stay exact.
-package indirect enum JSONValue: Equatable, Sendable {
+package enum JSONValue: Equatable, Sendable {
     case null
     case bool(Bool)
     case number(String)
@@ -16,12 +16,12 @@ package indirect enum JSONValue: Equatable, Sendable {
         case (.bool(let left), .bool(let right)): return left == right
         // Swift's `==` ignores differences in Unicode normalisation.
         case (.number(let left), .number(let right)), (.string(let left), .string(let right)):
-            return left.utf8.elementsEqual(right.utf8)
+            return left.hasBytes(of: right)
         case (.array(let left), .array(let right)): return left == right
         case (.object(let left), .object(let right)):
             return left.count == right.count
                 && left.allSatisfy { member in
-                    right.contains { $0.name.utf8.elementsEqual(member.name.utf8) && $0.value == member.value }
+                    right.contains { $0.name.hasBytes(of: member.name) && $0.value == member.value }
                 }
         default: return false
         }
@@ -29,14 +29,12 @@ package indirect enum JSONValue: Equatable, Sendable {
 
     package subscript(name: String) -> JSONValue? {
         guard case .object(let members) = self else { return nil }
-        return members.first { $0.name.utf8.elementsEqual(name.utf8) }?.value
+        return members.position(of: name).map { members[$0].value }
     }
 
     /// Returns a copy of the object without its first entry named `name`.
     package func withoutFirst(_ name: String) -> JSONValue {
-        guard case .object(var members) = self,
-            let index = members.firstIndex(where: { $0.name.utf8.elementsEqual(name.utf8) })
-        else { return self }
+        guard case .object(var members) = self, let index = members.position(of: name) else { return self }
         members.remove(at: index)
         return .object(members)
     }
@@ -63,7 +61,7 @@ package indirect enum JSONValue: Equatable, Sendable {
 
     /// The bytes of a string, or of an object `{"hex": …}`; nil for other values.
     package var bytes: [UInt8]? {
-        if case .string(let string) = self { return Array(string.utf8) }
+        if case .string(let string) = self { return string.withBytes { $0.array } }
         guard case .object(let members) = self, members.count == 1, let hex = self["hex"]?.string else { return nil }
         return [UInt8](hexadecimal: hex)
     }
@@ -103,5 +101,16 @@ package indirect enum JSONValue: Equatable, Sendable {
             }
             output.append(UInt8(ascii: "}"))
         }
+    }
+}
+
+extension [(name: String, value: JSONValue)] {
+    /// Returns the index of the first member with a name, among at most `limit`.
+    func position(of name: String, among limit: Int = .max) -> Int? {
+        let length = name.utf8.count
+        for index in 0..<Swift.min(count, limit) where self[index].name.utf8.count == length {
+            if self[index].name.hasBytes(of: name) { return index }
+        }
+        return nil
     }
 }

@@ -30,31 +30,37 @@ package struct JSONWriter {
 
     /// Escapes what JSON requires, and the characters that could control a terminal. The bytes must be UTF-8.
     private func escape(_ bytes: RawSpan) {
-        bytes.withUnsafeBytes { source in
-            var rest = source[...]
-            while let byte = rest.first {
-                // The first byte of a longer character has as many leading ones as the character has bytes.
-                let character = rest.prefix(max(1, (~byte).leadingZeroBitCount))
-                rest = rest.dropFirst(character.count)
-                switch byte {
-                case UInt8(ascii: "\""): output.append("\\\"" as StaticString)
-                case UInt8(ascii: "\\"): output.append("\\\\" as StaticString)
-                case 0x0A: output.append("\\n" as StaticString)
-                case 0x0D: output.append("\\r" as StaticString)
-                case 0x09: output.append("\\t" as StaticString)
-                case 0..<0x20, 0x7F: escape(unit: UInt16(byte))
-                case 0x20..<0x7F: output.append(byte)
-                default:
-                    let value = character.dropFirst().reduce(UInt32(byte & (0x7F >> character.count))) {
-                        $0 << 6 | UInt32($1 & 0x3F)
-                    }
-                    if let scalar = Unicode.Scalar(value), scalar.isUnsafe {
-                        for unit in scalar.utf16 { escape(unit: unit) }
-                    } else {
-                        for byte in character { output.append(byte) }
-                    }
-                }
+        var (start, position) = (0, 0)
+        while position < bytes.byteCount {
+            let byte = bytes.uint8(uncheckedAt: position)
+            guard !(0x20..<0x7F).contains(byte) || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") else {
+                position += 1
+                continue
             }
+            output.append(bytes.extracting(start..<position))
+            // The first byte of a longer character has as many leading ones as the character has bytes.
+            start = min(bytes.byteCount, position + max(1, (~byte).leadingZeroBitCount))
+            escape(character: bytes.extracting(position..<start))
+            position = start
+        }
+        output.append(bytes.extracting(droppingFirst: start))
+    }
+
+    private func escape(character: RawSpan) {
+        let byte = character.uint8(uncheckedAt: 0)
+        switch byte {
+        case UInt8(ascii: "\""): output.append("\\\"" as StaticString)
+        case UInt8(ascii: "\\"): output.append("\\\\" as StaticString)
+        case 0x0A: output.append("\\n" as StaticString)
+        case 0x0D: output.append("\\r" as StaticString)
+        case 0x09: output.append("\\t" as StaticString)
+        case 0..<0x80: escape(unit: UInt16(byte))
+        default:
+            let value = (1..<character.byteCount).reduce(UInt32(byte & (0x7F >> character.byteCount))) {
+                $0 << 6 | UInt32(character.uint8(uncheckedAt: $1) & 0x3F)
+            }
+            guard let scalar = Unicode.Scalar(value), scalar.isUnsafe else { return output.append(character) }
+            for unit in scalar.utf16 { escape(unit: unit) }
         }
     }
 

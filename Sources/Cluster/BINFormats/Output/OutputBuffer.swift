@@ -13,7 +13,7 @@ package final class OutputBuffer {
     private let descriptor: CInt
     private let flushThreshold: Int
     /// True after writing failed, for example because the reader closed the pipe. Further output is discarded.
-    package private(set) var isClosed = false
+    @exclusivity(unchecked) package private(set) var isClosed = false
 
     /// The reason why writing to standard output failed, such as a full disk. It stays nil if the reader only closed its pipe.
     package static var standardOutputFailure: SystemError? { failure.withLock { $0 } }
@@ -121,8 +121,8 @@ package final class OutputBuffer {
 
     package func appendHex(_ byte: UInt8) {
         reserve(2)
-        base[count] = OutputBuffer.digit(byte >> 4)
-        base[count + 1] = OutputBuffer.digit(byte & 15)
+        base[count] = (byte >> 4).hexadecimalDigit
+        base[count + 1] = (byte & 15).hexadecimalDigit
         count += 2
     }
 
@@ -133,11 +133,12 @@ package final class OutputBuffer {
         }
     }
 
-    private static func digit(_ value: UInt8) -> UInt8 {
-        value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
-    }
-
     package func truncate(to count: Int) { self.count = min(self.count, count) }
+
+    /// Lends some of the buffered bytes.
+    func withBytes<Value>(in range: Range<Int>, _ body: (RawSpan) -> Value) -> Value {
+        body(RawSpan(_unsafeStart: base, byteCount: count).extracting(range))
+    }
 
     package var string: String { String(decoding: UnsafeBufferPointer(start: base, count: count), as: UTF8.self) }
 

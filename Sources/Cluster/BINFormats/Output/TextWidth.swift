@@ -1,7 +1,10 @@
+import BINMessages
+import BINWire
+
 extension String {
     /// The number of columns that a terminal needs for the text.
     package var width: Int {
-        utf8.allSatisfy { $0 < 0x80 } ? utf8.count : reduce(0) { $0 + $1.width }
+        withBytes { $0.isPrintableASCII } ? utf8.count : reduce(0) { $0 + $1.width }
     }
 
     /// Returns the text, cut to at most `limit` columns. `…` follows the last whole word. Only a first word that is too long
@@ -26,7 +29,9 @@ extension String {
 
     /// Returns the text with spaces after it, or before it, up to `width` columns.
     func padded(to width: Int, onTheLeft: Bool = false) -> String {
-        let spaces = String(repeating: " ", count: max(0, width - self.width))
+        let missing = width - self.width
+        guard missing > 0 else { return self }
+        let spaces = String(repeating: " ", count: missing)
         return onTheLeft ? spaces + self : self + spaces
     }
 }

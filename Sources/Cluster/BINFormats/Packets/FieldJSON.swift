@@ -118,8 +118,9 @@ package struct FieldJSON {
     }
 
     /// Writes a further member with the digits of an integer, if a `Double` cannot hold it.
-    func appendText(of node: FieldNode) {
-        guard node.exceedsDouble else { return }
+    func appendText(of node: FieldNode) { if node.exceedsDouble { appendDigitsAsText(of: node) } }
+
+    func appendDigitsAsText(of node: FieldNode) {
         output.append(",\"" as StaticString)
         output.append(node.name)
         output.append("Text\":" as StaticString)

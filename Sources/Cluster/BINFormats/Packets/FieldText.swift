@@ -65,8 +65,17 @@ package struct FieldText {
     /// Appends a text without quotes. Escapes control characters and invalid UTF-8, and shows at most `limit` bytes.
     package func plain(_ text: RawSpan, limit: Int = FieldText.longestText) {
         // Nearly all texts need no escape, and therefore no string.
-        let isPlain = text.byteCount <= limit && text.isPrintableASCII
+        let isPlain = Self.isPlain(text, limit: limit)
         if isPlain { output.append(text) } else { output.append(String(printing: text, limit: limit)) }
+    }
+
+    private static func isPlain(_ text: RawSpan, limit: Int) -> Bool {
+        text.byteCount <= limit && text.isPrintableASCII
+    }
+
+    /// Returns what ``plain(_:limit:)`` appends.
+    static func shown(_ text: RawSpan) -> String {
+        isPlain(text, limit: longestText) ? String(ascii: text) : String(printing: text, limit: longestText)
     }
 
     /// Returns the printable form of a value, cut after ``longestText`` bytes.

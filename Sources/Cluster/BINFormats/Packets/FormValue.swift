@@ -123,10 +123,14 @@ package enum FormValue {
             return clock.text(secondsSinceEpoch: whole, fraction: fraction)
         case .exact(let bytes, _): return String(printing: bytes.span.bytes, limit: FieldText.longestText)
         case .uuid(let bytes):
-            return [0..<4, 4..<6, 6..<8, 8..<10, 10..<16].map {
-                Array(bytes.prefix($0.upperBound).dropFirst($0.lowerBound)).hexadecimal
+            var digits: [UInt8] = []
+            digits.reserveCapacity(36)
+            for (index, byte) in bytes.enumerated() {
+                if (4...10).contains(index), index % 2 == 0 { digits.append(UInt8(ascii: "-")) }
+                digits.append((byte >> 4).hexadecimalDigit)
+                digits.append((byte & 15).hexadecimalDigit)
             }
-            .joined(separator: "-")
+            return String(decoding: digits, as: UTF8.self)
         }
     }
 
@@ -137,6 +141,8 @@ package enum FormValue {
         switch self {
         case .uuid: return .string(text())
         case .exact(_, let own): form = own
+        // Swift prints the shortest text that gives a finite number again.
+        case .double(let number) where number.isFinite: return .number("\(number)")
         case .double: form = .double
         case .float: form = .float
         case .date(let seconds) where seconds.isFinite:
@@ -157,9 +163,9 @@ package enum FormValue {
         guard seconds.magnitude < 1e12 else { return nil }
         let (whole, unit) = (seconds.rounded(.down), (0..<decimals).reduce(Int64(1)) { unit, _ in unit * 10 })
         let (carry, parts) = Int64(((seconds - whole) * Double(unit)).rounded()).quotientAndRemainder(dividingBy: unit)
-        var digits = "\(unit + parts)".dropFirst()
-        while digits.last == "0" { digits.removeLast() }
-        return (Int64(whole) + carry + epoch, digits.isEmpty ? "" : ".\(digits)")
+        var shortened = unit + parts
+        while shortened > 1, shortened % 10 == 0 { shortened /= 10 }
+        return (Int64(whole) + carry + epoch, parts == 0 ? "" : "." + "\(shortened)".dropFirst())
     }
 }
 

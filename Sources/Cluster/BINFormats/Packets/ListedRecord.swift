@@ -85,7 +85,12 @@ package struct ListedRecord: Sendable {
     /// The record as JSON. An id can exceed 2⁵³, so it also comes as a text, whose name ends with `Text`.
     package var object: JSONValue {
         guard let id else { return .verbatim(storedText) }
-        return .verbatim("\(storedText.dropLast()),\"\(id.name)Text\":\"\(UInt64(bitPattern: id.value))\"}")
+        let output = OutputBuffer(descriptor: -1, flushThreshold: 512)
+        writeObject(to: output)
+        output.truncate(to: output.count - 1)
+        FieldJSON(output).appendDigitsAsText(of: id)
+        output.append(UInt8(ascii: "}"))
+        return .verbatim(output.string)
     }
 
     /// Returns the value of a field as JSON; null if the record does not have the field.

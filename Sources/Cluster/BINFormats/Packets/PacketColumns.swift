@@ -1,4 +1,5 @@
 package import BINCapture
+import BINWire
 
 /// Lays out packets in aligned columns that fit the width of a terminal.
 package struct PacketColumns {
@@ -33,7 +34,7 @@ package struct PacketColumns {
         widths.message = widest(widths.message, title(of: line), room / 3)
         widths.size = widest(widths.size, "\(line.size) B", 12)
         if showsCapability { widths.capability = widest(widths.capability, line.capability, room / 5) }
-        if showsConnection { widths.connection = widest(widths.connection, connection(of: line), room / 3) }
+        if showsConnection { widths.connection = max(widths.connection, min(columns(ofConnection: line), room / 3)) }
     }
 
     /// Returns a time as it begins a line, with the spaces after it.
@@ -44,25 +45,23 @@ package struct PacketColumns {
     /// Returns the texts of a line, from left to right.
     package func parts(_ line: PacketLine) -> [Part] {
         let ends = nodes.ends(of: line)
-        var parts: [Part] = [
-            (text(of: line.time), .dim),
-            (
-                cell(ends.sender, widths.sender, onTheLeft: true) + " → " + cell(ends.receiver, widths.receiver) + "  ",
-                .plain
-            ),
-        ]
-        if showsConnection { parts.append((cell(connection(of: line), widths.connection) + "  ", .dim)) }
+        let sender = cell(ends.sender, widths.sender, onTheLeft: true)
+        var parts: [Part] = []
+        parts.reserveCapacity(9)
+        parts.append((text(of: line.time), .dim))
+        parts.append((sender + " → " + cell(ends.receiver, widths.receiver) + "  ", .plain))
+        if showsConnection { parts.append((connectionCell(line), .dim)) }
         if showsSize { parts.append((cell("\(line.size) B", widths.size, onTheLeft: true) + "  ", .plain)) }
         if showsCapability { parts.append((cell(line.capability, widths.capability) + "  ", .capability)) }
         parts.append((cell(title(of: line), widths.message) + "  ", .message))
-        let used = parts.reduce(0) { $0 + $1.text.width }
+        let used = width == nil ? 0 : parts.reduce(0) { $0 + $1.text.width }
         var left = room - used
         if let failure = line.failure {
             parts.append(("✗ \(failure)".shortened(to: left), .error))
             left -= failure.width + 4
             if left > 0, !line.summary.isEmpty { parts.append(("  ", .plain)) }
         }
-        let summary = (ends.forwarder.map { ["via \($0)"] } ?? []) + line.summary
+        let summary = ends.forwarder.map { ["via \($0)"] + line.summary } ?? line.summary
         parts.append((PacketColumns.joined(summary, within: left), .plain))
         return PacketColumns.trimmed(parts)
     }
@@ -71,24 +70,41 @@ package struct PacketColumns {
         text.shortened(to: width).padded(to: width, onTheLeft: onTheLeft)
     }
 
-    private func connection(of line: PacketLine) -> String { "\(line.source) → \(line.destination)" }
+    private func connection(of line: PacketLine) -> String {
+        line.source.description + " → " + line.destination.description
+    }
+
+    private func columns(ofConnection line: PacketLine) -> Int {
+        line.source.description.utf8.count + 3 + line.destination.description.utf8.count
+    }
+
+    /// Connections always fit, unless the terminal limits their column.
+    private func connectionCell(_ line: PacketLine) -> String {
+        let text = connection(of: line)
+        // The arrow has three bytes, and takes one column.
+        let missing = widths.connection - (text.utf8.count - 2)
+        return missing < 0 ? cell(text, widths.connection) + "  " : text + String(repeating: " ", count: missing + 2)
+    }
 
     /// The name of the message. One word, such as `created`, needs the module before it if the capability is not shown.
     private func title(of line: PacketLine) -> String {
+        if showsCapability || line.message.isEmpty { return line.message }
         let isClear = line.message.contains { $0 == "-" || $0 == " " || $0.isUppercase }
-        if showsCapability || isClear || line.message.isEmpty { return line.message }
+        if isClear { return line.message }
         return "\(line.capability.prefix { $0 != "-" }) \(line.message)"
     }
 
     /// Joins phrases. Only lists are cut; other phrases that do not fit are left out.
     private static func joined(_ phrases: [String], within limit: Int) -> String {
         var text = ""
+        text.reserveCapacity(160)
         for (index, phrase) in phrases.enumerated() {
             let gap = text.isEmpty ? "" : "  "
             let left = limit - text.width - gap.count
             // After every phrase but the last one, `…` must fit.
             if phrase.width <= left - (index == phrases.count - 1 ? 0 : 2) {
-                text += gap + phrase
+                text += gap
+                text += phrase
             } else {
                 let part = phrase.shortened(to: left)
                 let isUseful = phrase.contains(", ") && left > 20 && !part.hasSuffix(": …")
@@ -99,11 +115,12 @@ package struct PacketColumns {
     }
 
     /// Removes the spaces at the end of a line.
-    private static func trimmed(_ parts: [Part]) -> [Part] {
-        var parts = parts
+    private static func trimmed(_ parts: consuming [Part]) -> [Part] {
         while var last = parts.popLast() {
-            while last.text.last == " " { last.text.removeLast() }
-            if !last.text.isEmpty { return parts + [last] }
+            while last.text.unicodeScalars.last == " " { last.text.unicodeScalars.removeLast() }
+            if last.text.isEmpty { continue }
+            parts.append(last)
+            break
         }
         return parts
     }

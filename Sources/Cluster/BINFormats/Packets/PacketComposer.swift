@@ -20,8 +20,8 @@ package final class PacketComposer {
 
     private let catalogue: Catalogue
     private var writer = PacketWriter()
-    /// The field that was looked up last, with the kind of value that it takes.
-    var latestField: (name: String, value: JSONValue?, expected: StaticString)?
+    /// The field that was looked up last, with the kind of value that it takes. Only one access is in progress at a time.
+    @exclusivity(unchecked) var latestField: (name: String, value: JSONValue?, expected: StaticString)?
 
     package init(_ catalogue: Catalogue = .declared) { self.catalogue = catalogue }
 
@@ -158,8 +158,7 @@ package final class PacketComposer {
     /// the chunks is the part after the `/` in `layout`.
     private func inner(of object: JSONValue) -> PacketComposer {
         let composer = PacketComposer(catalogue)
-        let parts = (object["layout"]?.string ?? "").split(separator: "/", maxSplits: 1)
-        composer.chunkLayouts = parts.count > 1 ? parts[1].split(separator: "|").map(String.init) : []
+        composer.chunkLayouts = PacketObject.layouts(in: object["layout"]?.string ?? "").inner
         return composer
     }
 

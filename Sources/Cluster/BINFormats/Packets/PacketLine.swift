@@ -28,7 +28,7 @@ package struct PacketLine: Sendable {
         if let routing = description.routing {
             receiver = routing.destinationCluster.map { "cluster \($0)" } ?? "\(routing.destination)"
         }
-        capability = header.capability.string(in: bytes).map(FieldText.shown) ?? "(not UTF-8)"
+        capability = header.capability.string(in: bytes).map { FieldText.shown($0) } ?? "(not UTF-8)"
         message = description.message?.description ?? "type \(header.type)"
         summary = PacketSummary.phrases(for: description, bytes, at: origin.time)
         if let failure = description.failure {
@@ -80,8 +80,8 @@ package struct NodeAddresses: Sendable {
         let destination = node(at: line.destination)
         let sender = line.sender ?? source ?? line.source.address.description
         let receiver = line.receiver ?? destination ?? line.destination.address.description
-        let forwarder = [source, line.receiver == nil ? nil : destination].compactMap { $0 }
-            .first { $0 != sender && $0 != receiver }
+        func third(_ node: String?) -> String? { node == sender || node == receiver ? nil : node }
+        let forwarder = third(source) ?? (line.receiver == nil ? nil : third(destination))
         return (sender, receiver, forwarder)
     }
 }

@@ -35,21 +35,29 @@ package final class PacketLines {
         return waiting.popFirst()
     }
 
+    /// Whether ``next()`` may have to wait for the input.
+    package var isDrained: Bool { waiting.isEmpty && !lines.hasLine }
+
     private func nextLine() throws -> [PacketComposer.Composed]? {
-        switch try lines.next() {
+        var item = try lines.nextBeginning()
+        if case .text(let text)? = item {
+            // Most values have one line, so parsing it saves the search for the value's end.
+            if text.count <= Self.commaLimit, let value = try? JSONParser.parse(text) { return try compose { value } }
+            item = try lines.completed(text)
+        }
+        switch item {
         case nil: return nil
         case .tooLong?: throw problem("the JSON value is longer than \(Self.megabytes) MB, which no packet needs")
         case .notText?: throw problem("the input is binary or UTF-16, but JSON lines in UTF-8 are expected")
         case .text(let text)?
         where text.count > Self.commaLimit && text.count(where: { $0 == UInt8(ascii: ",") }) > Self.commaLimit:
             throw problem("the JSON value has more elements than a packet can hold")
-        case .text(let text)?:
-            do {
-                return try composer.composeAll(try JSONParser.parse(text))
-            } catch {
-                throw problem("\(error)")
-            }
+        case .text(let text)?: return try compose { try JSONParser.parse(text) }
         }
+    }
+
+    private func compose(_ value: () throws -> JSONValue) throws(Problem) -> [PacketComposer.Composed] {
+        do { return try composer.composeAll(try value()) } catch { throw problem("\(error)") }
     }
 
     /// Creates an error for the line that was read last.

@@ -22,15 +22,28 @@ struct PacketObject {
         if object.array?.isEmpty == false {
             throw Failure("an array is not a packet; jq -c '.[]' prints its objects as lines")
         }
-        let name = if let bytes = object["capability"]?.bytes { String(wire: bytes) } else { try text("capability") }
+        let name = try capability()
         guard let capability = name else { throw Failure("the object has no capability") }
         guard let type: Int32 = try number("type") else { throw Failure("the object has no type") }
         let framing = try framing()
         let version: Int16 = try number("version") ?? 1
-        let outer = (try text("layout") ?? "").split(separator: "/", maxSplits: 1).first ?? ""
         return PacketIdentity(
             capability: capability, type: type, version: framing == .v2_1 ? nil : version, framing: framing,
-            layouts: outer.split(separator: "|").map(String.init))
+            layouts: Self.layouts(in: try text("layout") ?? "").outer)
+    }
+
+    /// Returns the names in a text such as `C-F/U-J|U-K`: those of the packet, and those of its chunks.
+    static func layouts(in text: String) -> (outer: [String], inner: [String]) {
+        guard text.utf8.contains(where: { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "|") }) else {
+            return (text.isEmpty ? [] : [text], [])
+        }
+        let parts = text.split(separator: "/", maxSplits: 1).map { $0.split(separator: "|").map(String.init) }
+        return (parts.first ?? [], parts.count > 1 ? parts[1] : [])
+    }
+
+    private func capability() throws(Failure) -> String? {
+        if let name = object["capability"]?.string, !name.mayHaveEscapes { return name }
+        return if let bytes = object["capability"]?.bytes { String(wire: bytes) } else { try text("capability") }
     }
 
     var statesVersion: Bool { value("version") != nil }
@@ -63,9 +76,8 @@ struct PacketObject {
     /// Returns the body of a packet that was shown as bytes, because its capability was unknown; nil for other packets.
     func unknownBody(_ catalogue: Catalogue) -> [UInt8]? {
         // A line that was printed without a schema is also valid with one.
-        let known = object["message"] == .null ? .declared : catalogue
-        guard let name = object["capability"]?.bytes.map(String.init(wire:)), !known.has(capability: name),
-            value("message") == nil
+        guard value("message") == nil, let name = object["capability"]?.bytes.map(String.init(wire:)),
+            !(object["message"] == .null ? .declared : catalogue).has(capability: name)
         else {
             return nil
         }
@@ -75,8 +87,9 @@ struct PacketObject {
     /// Refuses a member that resembles a missing one, whose default would take its place. Other members are ignored.
     func checkSpelling() throws(Failure) {
         guard case .object(let members) = object else { return }
-        let missing = Self.names.filter { object[$0] == nil }
-        for (name, _) in members.prefix(64) where !Self.names.contains(name) {
+        let names = Self.names
+        for (name, _) in members.prefix(64) where !names.contains(where: { $0.hasBytes(of: name) }) {
+            let missing = names.filter { object[$0] == nil }
             let word = name.lowercased()
             // Short words resemble each other by chance.
             guard let meant = word.nearest(in: missing), meant == word || word.count > 5 else { continue }
@@ -86,9 +99,8 @@ struct PacketObject {
 
     /// Refuses an object whose packet would be another message than it names, or could not be decoded.
     func checkAgreement(of identity: PacketIdentity, with catalogue: Catalogue) throws(Failure) {
-        let names = catalogue.messageNames(for: identity)
-        let name = names.joined(separator: " or ")
-        if let message = try text("message"), !names.contains(where: { $0.lowercased() == message.lowercased() }) {
+        var name: String { catalogue.messageNames(for: identity).joined(separator: " or ") }
+        if let message = try text("message"), !catalogue.hasMessage(named: message, for: identity) {
             throw Failure(
                 "message and type disagree: type \(identity.type ?? 0) is \(name), not \(message.prefix(60)); "
                     + "correct the type, or leave out the message")
@@ -131,6 +143,7 @@ struct PacketObject {
 
     /// Returns a number such as `1.5e3` as `1500.0`. A `Double` would lose the nanoseconds.
     private static func withoutExponent(_ number: String) -> String {
+        guard number.utf8.contains(where: { $0 > UInt8(ascii: "9") }) else { return number }
         let halves = number.lowercased().split(separator: "e")
         guard halves.count == 2, let exponent = Int(halves[1]), (0...18).contains(exponent) else { return number }
         let parts = halves[0].split(separator: ".")
@@ -147,7 +160,8 @@ struct PacketObject {
 
     /// Returns a member; nil if it is missing or null.
     private func value(_ name: String) -> JSONValue? {
-        if case .null? = object[name] { nil } else { object[name] }
+        let value = object[name]
+        return if case .null? = value { nil } else { value }
     }
 
     private func text(_ name: String) throws(Failure) -> String? {

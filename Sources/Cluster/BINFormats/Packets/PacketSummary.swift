@@ -29,9 +29,10 @@ package struct PacketSummary {
         ("reqLike", .flag("request")), ("nodeId", .label("node")), ("sourceCluster", .label("from cluster")),
         ("serverId", .label("server")), ("tag", .label("tag")), ("clusterId", .label("cluster")),
     ]
-    private static let ranks = Dictionary(uniqueKeysWithValues: fields.enumerated().map { ($1.name, $0) })
+    /// The positions in ``fields``, by the length of the name. Most fields of a packet need no comparison then.
+    private static let ranks = (0..<32).map { length in fields.indices.filter { fields[$0].name.utf8.count == length } }
     /// Lists can be long, so they follow the other fields except those that are rarely of interest.
-    private static let rankOfLists = ranks["nodeId"] ?? fields.count
+    private static let rankOfLists = rank(of: "nodeId") ?? fields.count
 
     /// The maximum number of elements that are shown per list.
     package static let shownElements = 3
@@ -44,7 +45,6 @@ package struct PacketSummary {
     }
 
     private let time: CaptureTime
-    private let text = FieldText(output: OutputBuffer(descriptor: -1, flushThreshold: 256))
     private var phrases: [(rank: Int, text: String)] = []
 
     /// Returns the phrases for a packet, the most important first. They contain no control characters.
@@ -61,6 +61,11 @@ package struct PacketSummary {
     }
 
     private init(time: CaptureTime) { self.time = time }
+
+    private static func rank(of name: StaticString) -> Int? {
+        guard name.utf8CodeUnitCount < ranks.count else { return nil }
+        return ranks[name.utf8CodeUnitCount].first { name.equals(fields[$0].name) }
+    }
 
     /// Returns a phrase for each field of a user's message, because their importance is unknown.
     private func allFields(of description: PacketDescription, _ bytes: RawSpan) -> [String] {
@@ -119,7 +124,7 @@ package struct PacketSummary {
                     addElement(node, bytes, to: &list)
                 } else if node.meaning == .capabilityState {
                     if node.value == 0 { unsynced.append(capability) }
-                } else if node.name.description == "capabilityName" {
+                } else if node.name.equals("capabilityName") {
                     capability = value(node, bytes)
                 }
             }
@@ -130,10 +135,9 @@ package struct PacketSummary {
     }
 
     private mutating func add(_ node: FieldNode, _ bytes: RawSpan) {
-        let name = node.name.description
-        guard let rank = PacketSummary.ranks[name] else { return }
+        guard let rank = PacketSummary.rank(of: node.name) else { return }
         // A text `body`, such as a presence document, is too long for one line. Undecoded bytes are shown.
-        if name == "body", node.kind == .text { return }
+        if node.kind == .text, node.name.equals("body") { return }
         let phrase: String
         switch PacketSummary.fields[rank].form {
         case .value: phrase = value(node, bytes)
@@ -148,11 +152,10 @@ package struct PacketSummary {
 
     /// Adds the name, the id or the counter of a list element.
     private func addElement(_ node: FieldNode, _ bytes: RawSpan, to list: inout ListText?) {
-        let name = node.name.description
-        let isElement = name == list?.name
+        let isElement = node.name.equals(list?.name ?? "")
         if isElement { list?.count += 1 }
         guard let count = list?.count, count <= PacketSummary.shownElements else { return }
-        let value = value(node, bytes)
+        let (name, value) = (node.name.description, value(node, bytes))
         if isElement || list?.elements.count != count {
             if isElement || PacketSummary.elementNames.contains(name) { list?.elements.append(value) }
         } else if name == "counter" {
@@ -199,9 +202,7 @@ package struct PacketSummary {
             guard let value = try? node.text.bytes(in: bytes) else { return "" }
             // Only the first line of a SIP message is shown.
             let end = node.meaning == .sipMessage ? value.withUnsafeBytes { $0.firstIndex { $0 < 0x20 } } : nil
-            text.output.truncate(to: 0)
-            text.plain(value.extracting(0..<(end ?? value.byteCount)))
-            return text.output.string
+            return FieldText.shown(value.extracting(0..<(end ?? value.byteCount)))
         case .bytes:
             guard let value = try? node.text.bytes(in: bytes), !value.isEmpty else { return "0 bytes" }
             return

@@ -99,13 +99,15 @@ extension Array: BuiltInValue {
             return
         }
         guard !coder.isListing else { return coder.list(name, .list, of: Element.self) }
+        guard !coder.codeNumbers(name, &self) else { return }
         guard let count = coder.beginList(name, count: count) else {
             for index in 0..<count where coder.isWriting { coder.put(name, self[index]) }
             return
         }
-        self = []
-        reserveCapacity(count)
-        do { for _ in 0..<count { append(try coder.take(name, Element.self)) } } catch {}
+        guard count > 0 else { return self = [] }
+        self = Array(capacity: count) { elements in
+            do { for _ in 0..<count { elements.append(try coder.take(name, Element.self)) } } catch {}
+        }
     }
 }
 
@@ -174,12 +176,12 @@ extension FieldCoder {
         _ elements: Elements, _ write: (inout FieldCoder, Elements.Element) -> Void
     ) {
         let isSorted = elements.count < 2
-        var places: [Range<Int>] = []
+        var places: [WrittenPart] = []
         if !isSorted { places.reserveCapacity(elements.count) }
         for element in elements where isWriting {
             let start = position
             write(&self, element)
-            if !isSorted { places.append(start..<position) }
+            if !isSorted { places.append(WrittenPart(from: start, to: position)) }
         }
         sortWritten(&places)
     }

@@ -1,5 +1,4 @@
 public import BINWire
-import Synchronization
 
 /// A struct inside a ``CustomMessage``: a group of fields, or an element of a list.
 ///
@@ -23,7 +22,7 @@ public protocol CustomFields: Sendable {
 }
 
 extension CustomFields {
-    public static var canGrow: Bool { false }
+    @inlinable public static var canGrow: Bool { false }
 
     @inlinable
     mutating func declareFields(_ coder: inout FieldCoder) {
@@ -76,7 +75,7 @@ public protocol CustomMessage: CustomFields, _DeclaresPacketType {
 }
 
 extension CustomMessage {
-    public static var packetType: Int { 1 }
+    @inlinable public static var packetType: Int { 1 }
     public static var messageName: String { String(describing: Self.self) }
 
     /// Returns a packet with all fields, in the latest version.
@@ -84,25 +83,39 @@ extension CustomMessage {
     /// - Throws: ``MessageTooLong`` if the packet would exceed 65,515 bytes, ``ConversionFailure``, or ``SchemaError``
     ///   for a wrong declaration.
     @inlinable
-    public func packet(routing: Routing = Routing(cluster: 1, source: 1, destination: 2)) throws -> [UInt8] {
+    public func packet(routing: Routing = .betweenPrograms) throws -> [UInt8] {
         try packet(trailer: routing)
     }
 
     @inlinable
     package func packet(trailer: Routing?) throws -> [UInt8] {
-        var coder = try Self.beginPacket()
-        putFields(&coder)
-        let packet = coder.finishPacket(routing: trailer)
-        try coder.check(Self.self)
-        return packet
+        let facts = try Self.checkDeclaration()
+        guard facts.wasLarge else {
+            let packet = try withPacket(trailer: trailer) { $0.array }
+            if packet.count > TypeFacts.largePacket { facts.wasLarge = true }
+            return packet
+        }
+        let packet = try FieldCoder.writingLargePacket { try write(trailer: trailer, with: &$0) }
+        guard packet.count <= TypeFacts.largePacket else { return packet }
+        facts.wasLarge = false
+        return unsafe packet.span.bytes.array
     }
 
-    @usableFromInline
-    static func beginPacket() throws -> FieldCoder {
-        try checkDeclaration()
-        var writer = PacketWriter(maximumLength: Framing.maximumLengthSince4_0)
-        try writer.begin(capability: capability, type: wireType)
-        return FieldCoder(writer: writer)
+    /// Lends the packet to `body`. Call ``checkDeclaration()`` first.
+    @inlinable
+    package func withPacket<Value>(trailer: Routing?, _ body: (RawSpan) throws -> Value) throws -> Value {
+        try FieldCoder.writing { coder in
+            try write(trailer: trailer, with: &coder)
+            return try body(coder.writer.bytes)
+        }
+    }
+
+    @inlinable
+    func write(trailer: Routing?, with coder: inout FieldCoder) throws {
+        try coder.beginPacket(capability: Self.capability, type: Self.wireType)
+        putFields(&coder)
+        coder.finishPacket(routing: trailer)
+        try coder.check(Self.self)
     }
 
     /// Decodes a packet. Returns nil if the packet has another capability or type.
@@ -112,35 +125,31 @@ extension CustomMessage {
     /// - Throws: ``DecodingFailure`` with the field that is damaged, ``ConversionFailure``, or ``SchemaError`` for a wrong
     ///   declaration.
     @inlinable
-    public init?(packet: [UInt8]) throws {
-        guard let (body, version) = try Self.body(of: packet) else { return nil }
-        var coder = FieldCoder(packet: packet)
-        self = try coder.read(Self.self, in: body, version: version)
+    public init?(packet: [UInt8]) throws { unsafe try self.init(packet: packet.span.bytes) }
+
+    /// Decodes a borrowed packet, like ``init(packet:)-([UInt8])``. The message does not refer to it.
+    @inlinable
+    public init?(packet: RawSpan) throws {
+        try Self.checkDeclaration()
+        guard let (body, version) = try FieldCoder.body(of: packet, Self.capability, Self.wireType) else { return nil }
+        self = try FieldCoder.reading(packet) { try $0.read(Self.self, in: body, version: version) }
+    }
+
+    @inlinable
+    package static var wireType: Int32 { Int32(truncatingIfNeeded: packetType as Int) }
+
+    /// Throws the first mistake of the declaration. A type without one is checked only once.
+    @inlinable @discardableResult
+    package static func checkDeclaration() throws -> TypeFacts {
+        let facts = TypeFacts.of(Self.self)
+        if !facts.isSound { try checkDeclaration(noting: facts) }
+        return facts
     }
 
     @usableFromInline
-    static func body(of packet: [UInt8]) throws -> (Range<Int>, version: Int16)? {
-        try checkDeclaration()
-        let bytes = unsafe packet.span.bytes
-        do throws(WireError) {
-            let header = try PacketHeader(datagram: bytes, framing: .v2_3)
-            let name = bytes.extracting(header.capability.range)
-            guard header.type == packetType, capability.withBytes({ name.isEqual($0) }) else { return nil }
-            let trailer = try Routing(trailerOf: bytes, header: header)
-            return (header.bodyOffset..<(header.length - trailer.size), header.version)
-        } catch {
-            throw DecodingFailure(.wire(error.code), offset: Int(error.offset), capability: capability)
-        }
-    }
-
-    package static var wireType: Int32 { Int32(truncatingIfNeeded: packetType) }
-
-    /// Throws the first mistake of the declaration. A type without one is checked only once.
-    package static func checkDeclaration() throws {
-        let facts = TypeFacts.of(Self.self)
-        guard !facts.isSound.load(ordering: .relaxed) else { return }
+    static func checkDeclaration(noting facts: TypeFacts) throws {
         if let mistake { throw mistake.error(in: Self.self) }
-        facts.isSound.store(true, ordering: .relaxed)
+        facts.isSound = true
     }
 
     private static var mistake: CodingFault? {

@@ -1,6 +1,22 @@
+import BINWire
+
 // The body of a packet, and the key and the row in the entry of a table.
 
 extension FieldCoder {
+    /// Returns the place and the version of the fields in a packet; nil if it has another capability or type.
+    @usableFromInline
+    static func body(of packet: RawSpan, _ capability: String, _ type: Int32) throws -> (Range<Int>, version: Int16)? {
+        do throws(WireError) {
+            let header = try PacketHeader(datagram: packet, framing: .v2_3)
+            let name = packet.extracting(header.capability.range)
+            guard header.type == type, capability.withBytes({ name.isEqual($0) }) else { return nil }
+            let trailer = try Routing(trailerOf: packet, header: header)
+            return (header.bodyOffset..<(header.length - trailer.size), header.version)
+        } catch {
+            throw DecodingFailure(.wire(error.code), offset: Int(error.offset), capability: capability)
+        }
+    }
+
     /// Reads the fields of a message from a part of the packet.
     @inlinable
     package mutating func read<Message: CustomMessage>(_: Message.Type, in range: Range<Int>, version: Int16) throws

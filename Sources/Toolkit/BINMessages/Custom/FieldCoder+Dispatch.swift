@@ -49,7 +49,8 @@ extension FieldCoder {
 
     @inlinable @inline(__always)
     mutating func put<Value>(_ name: StaticString, _ value: Value) {
-        if Value.self == String.self { return put(name, builtIn: _identityCast(value, to: String.self)) }
+        guard isWriting else { return }
+        if Value.self == String.self { return write(string: _identityCast(value, to: String.self), as: name) }
         if Value.self == Int.self { return put(name, builtIn: _identityCast(value, to: Int.self)) }
         if Value.self == Int32.self { return put(name, builtIn: _identityCast(value, to: Int32.self)) }
         if Value.self == Double.self { return put(name, builtIn: _identityCast(value, to: Double.self)) }

@@ -33,7 +33,7 @@ extension Message {
     }
 
     /// Implements `decode`, inlined into its specialized variants.
-    @inline(__always)
+    @inline(always)
     mutating func decodeBody(_ bytes: RawSpan, range: Range<Int>, in layout: Layout) throws(WireError) {
         // Both branches do the same. The constant framing in the first one saves bounds checks.
         if layout.framing == .v2_3, let cursor = FieldCursor(bytes, bodyBeforeTrailer: range) {
@@ -123,13 +123,8 @@ extension FieldGroup {
     mutating func encodeBody(
         from source: RawSpan, in layout: Layout, into writer: inout PacketWriter
     ) throws(WireError) {
-        var encoder = Encoder(source: source, writer: writer)
-        do throws(WireError) {
-            try fields(&encoder, in: layout)
-        } catch {
-            writer = encoder.finish()
-            throw error
-        }
-        writer = encoder.finish()
+        var encoder = Encoder(source: source, writer: writer.cursor)
+        try fields(&encoder, in: layout)
+        writer.cursor = encoder.writer
     }
 }

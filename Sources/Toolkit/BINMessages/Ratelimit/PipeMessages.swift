@@ -24,9 +24,12 @@ public struct PipeEntry: FieldGroup, Hashable {
         try visitor.integer("counter", &counter, .plain, "number of calls on the sender")
     }
 
-    /// Returns whether the values are valid. Pipes that are read in the wrong layout usually fail this check.
-    func isPlausible(in layout: PipeLayout) -> Bool {
-        (0...5).contains(algorithm) && (!layout.hasFlags || (0...3).contains(flags)) && !name.isEmpty
+    /// The first field with an invalid value. Pipes that are read in the wrong layout usually have one.
+    @inline(always)
+    var invalidField: StaticString? {
+        if name.isEmpty { return "pipeName" }
+        if PipeAlgorithm(rawValue: algorithm) == nil { return "algorithm" }
+        return (0...3).contains(flags) ? nil : "flags"
     }
 }
 
@@ -50,7 +53,7 @@ public struct PipeCounters: Message {
     }
 
     public func isPlausible(in layout: PipeLayout, source: RawSpan) -> Bool {
-        pipes.allSatisfy { $0.isPlausible(in: layout) }
+        pipes.allSatisfy { $0.invalidField == nil }
     }
 }
 

@@ -63,6 +63,13 @@ extension Catalogue {
         Set(candidates(for: identity).map(\.name.description)).sorted()
     }
 
+    /// Returns whether ``messageNames(for:)`` has a name, in any case.
+    package func hasMessage(named name: String, for identity: PacketIdentity) -> Bool {
+        let candidates = candidates(for: identity)
+        return name.withBytes { name in candidates.contains { name.isEqual($0.name) } }
+            || candidates.contains { $0.name.description.lowercased() == name.lowercased() }
+    }
+
     /// Returns the declared versions of the message of `identity`, in ascending order. Its own version does not matter.
     package func versions(for identity: PacketIdentity) -> [Int16] {
         Set(layouts(for: identity).filter { $0.framing == identity.framing }.compactMap(\.identity.version)).sorted()
@@ -70,8 +77,7 @@ extension Catalogue {
 
     /// Returns whether the packets of `identity` end with their routing.
     package func hasTrailer(_ identity: PacketIdentity) -> Bool {
-        let name = Array(identity.capability.utf8)
-        let capability = unsafe index.capability(named: name.span.bytes)
+        let capability = identity.capability.withBytes { index.capability(named: $0) }
         guard identity.framing == .v2_3, case .trailer = index.routing(of: capability) else { return false }
         return true
     }
@@ -80,13 +86,12 @@ extension Catalogue {
     private func write(
         _ identity: PacketIdentity, from source: any FieldSource, _ routing: Routing?, _ writer: inout PacketWriter
     ) throws(CompositionFailure) -> Int {
-        let name = Array(identity.capability.utf8)
         var first: CompositionFailure?
         for candidate in candidates(for: identity) {
             do throws(CompositionFailure) {
                 do throws(WireError) {
-                    unsafe try writer.begin(
-                        capability: name.span.bytes, type: identity.type ?? 0, version: identity.version ?? 0,
+                    try writer.begin(
+                        capability: identity.capability, type: identity.type ?? 0, version: identity.version ?? 0,
                         framing: identity.framing)
                 } catch {
                     throw CompositionFailure.wire(error)
@@ -108,22 +113,32 @@ extension Catalogue {
 
     /// Returns the layouts that `identity` allows in any version and framing.
     private func layouts(for identity: PacketIdentity) -> [MessageCandidate] {
-        let families = capabilities.filter { $0.name == identity.capability }.flatMap(\.families)
-        return families.filter { $0.type == identity.type }.flatMap(\.candidates).filter { candidate in
-            identity.layouts.isEmpty || candidate.layouts.contains { identity.layouts.contains($0.name) }
-        }
+        family(of: identity).filter { $0.hasLayout(among: identity.layouts) }
+    }
+
+    private func family(of identity: PacketIdentity) -> [MessageCandidate] {
+        guard let capability = identity.capability.withBytes({ index.capability(named: $0) }),
+            let family = index.family(identity.type, of: capability)
+        else { return [] }
+        return index.families[family].candidates
     }
 
     /// Returns the layouts that `identity` allows, newest first.
     private func candidates(for identity: PacketIdentity) -> [MessageCandidate] {
-        let allowed = layouts(for: identity)
-        let exact = allowed.filter { candidate in
+        var exact = family(of: identity).filter { candidate in
             candidate.framing == identity.framing
                 && (candidate.identity.version == identity.version || (identity.type == nil && identity.version == nil))
+                && candidate.hasLayout(among: identity.layouts)
         }
-        guard exact.isEmpty, let later = allowed.reading(later: identity.version, identity.framing) else {
-            return exact.reversed()
-        }
-        return [later]
+        exact.reverse()
+        guard exact.isEmpty else { return exact }
+        return layouts(for: identity).reading(later: identity.version, identity.framing).map { [$0] } ?? []
+    }
+}
+
+extension MessageCandidate {
+    /// - Parameter names: empty for any layout.
+    fileprivate func hasLayout(among names: [String]) -> Bool {
+        names.isEmpty || layouts.contains { names.contains($0.name) }
     }
 }

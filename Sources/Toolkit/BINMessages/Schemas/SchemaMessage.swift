@@ -9,7 +9,18 @@ struct SchemaField: Sendable {
     var since: Int16 = 1
     /// The count with which an optional, a list or a dictionary begins.
     var count: FieldLabel?
-    var children: [SchemaField] = []
+    var children: [SchemaField] = [] {
+        didSet { hasConditions = children.contains { $0.isCondition || $0.hasConditions } }
+    }
+    /// Whether a field inside this one may test a value around it.
+    private(set) var hasConditions = false
+
+    var isCondition: Bool {
+        switch shape {
+        case .condition, .textCondition: true
+        default: false
+        }
+    }
 
     // The slots of a schema's own fields begin at 1, and their names cannot have a `$`.
     static let laterFields = SchemaField(label: FieldLabel("$later", "", .opaque), shape: .rest, slot: 0)
@@ -24,9 +35,11 @@ struct SchemaMessage: Message {
         let framing: Framing
         var fields: [SchemaField]
         /// The values around a list element, which its conditions may test.
-        var outer: [[Int: Value]] = []
+        var outer: [Values] = []
         /// Whether the fields are those of a growing struct.
         var isGrowing = false
+
+        func outerValue(in slot: Int) -> Value? { outer.lazy.compactMap { $0[slot] }.first }
 
         static var allCases: [Layout] { [] }
         var releases: ReleaseSet { ReleaseSet() }
@@ -46,17 +59,41 @@ struct SchemaMessage: Message {
         var isPresent = false
     }
 
+    /// The values of a message by their slots. Absent fields have no entry, so that memory grows with the packet and not with the schema.
+    struct Values: Sendable {
+        /// In ascending order, in which most fields come.
+        private var entries: [(slot: Int, value: Value)] = []
+
+        subscript(slot: Int) -> Value? {
+            guard let last = entries.indices.last, slot <= entries[last].slot else { return nil }
+            let index = entries.index { $0.slot < slot }
+            return entries[index].slot == slot ? entries[index].value : nil
+        }
+
+        mutating func set(_ value: consuming Value, in slot: Int) {
+            guard let last = entries.indices.last, slot <= entries[last].slot else {
+                if entries.isEmpty { entries.reserveCapacity(4) }
+                return entries.append((slot, value))
+            }
+            let index = entries.index { $0.slot < slot }
+            if entries[index].slot == slot {
+                entries[index].value = value
+            } else {
+                entries.insert((slot, value), at: index)
+            }
+        }
+    }
+
     static let name: StaticString = "custom"
 
-    /// Absent fields have no entry, so that memory grows with the packet and not with the schema.
-    private var values: [Int: Value] = [:]
+    private var values = Values()
 
     static func identity(in layout: Layout) -> MessageIdentity? { layout.identity }
 
     mutating func fields(_ visitor: inout some Visitor, in layout: Layout) throws(WireError) {
         guard layout.isGrowing else { return try visit(layout.fields, &visitor, layout) }
         let (slot, latest) = (SchemaField.version.slot, Int32(layout.fields.last?.since ?? 1))
-        if values[slot] == nil { values[slot] = Value(integer: latest) }
+        if values[slot] == nil { values.set(Value(integer: latest), in: slot) }
         try visit([.version], &visitor, layout)
         let version = max(1, values[slot]?.integer ?? latest)
         try visit(layout.fields.filter { $0.since <= version }, &visitor, layout)
@@ -68,7 +105,7 @@ struct SchemaMessage: Message {
     {
         for field in fields {
             let label = field.label
-            var value = values[field.slot] ?? layout.outer.lazy.compactMap { $0[field.slot] }.first ?? Value()
+            var value = values[field.slot] ?? (field.isCondition ? layout.outerValue(in: field.slot) : nil) ?? Value()
             switch field.shape {
             case .integer: try visitor.integer(label, &value.integer)
             case .text: try visitor.text(label, &value.text)
@@ -106,13 +143,14 @@ struct SchemaMessage: Message {
                 visitor.endGroup()
                 continue
             }
-            values[field.slot] = value
+            values.set(value, in: field.slot)
         }
     }
 
     private func layout(inside field: SchemaField, _ outer: Layout) -> Layout {
         var inner = outer
-        (inner.fields, inner.outer) = (field.children, outer.outer + [values])
+        inner.fields = field.children
+        if field.hasConditions { inner.outer.append(values) }
         inner.isGrowing = field.label.form == .growing
         return inner
     }

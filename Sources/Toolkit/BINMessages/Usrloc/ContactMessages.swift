@@ -101,8 +101,13 @@ public struct ContactRecord: Hashable, Sendable {
     }
 }
 
+/// An insert or an update.
+protocol ContactMessage: Message where Layout == ContactLayout {
+    var record: ContactRecord { get set }
+}
+
 /// The message that announces a newly registered contact (Spec/usrloc.md, type 3).
-public struct ContactInsert: Message {
+public struct ContactInsert: Message, ContactMessage {
     public static let name: StaticString = "contact-insert"
 
     public var record = ContactRecord()
@@ -122,7 +127,7 @@ public struct ContactInsert: Message {
 }
 
 /// The message that announces a refreshed or changed contact (Spec/usrloc.md, type 4).
-public struct ContactUpdate: Message {
+public struct ContactUpdate: Message, ContactMessage {
     public static let name: StaticString = "contact-update"
 
     public var record = ContactRecord()

@@ -47,6 +47,7 @@ public enum DialogText {
     /// Returns the text of some records. Those that are not readable keep their bytes in both forms.
     package static func write(_ records: [Record], _ form: Form) -> [UInt8] {
         var text: [UInt8] = []
+        text.reserveCapacity(records.reduce(0) { $0 + $1.name.count + $1.value.count + 4 })
         for record in records {
             guard !record.isRest else {
                 text += record.value
@@ -109,6 +110,8 @@ public enum DialogText {
     private static func part(_ text: RawSpan, _ position: inout Int, until end: UInt8) -> [UInt8]? {
         let start = position
         guard skipPart(text, &position, until: end) else { return nil }
+        let place = start..<(position - 1)
+        guard text.contains(UInt8(ascii: "\\"), in: Text(place)) else { return text.extracting(place).array }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(position - start)
         var index = start
@@ -134,6 +137,7 @@ public enum DialogText {
     }
 
     private static func escape(_ bytes: [UInt8], into text: inout [UInt8]) {
+        guard bytes.contains(where: isSpecial) else { return text += bytes }
         for byte in bytes {
             if isSpecial(byte) { text.append(UInt8(ascii: "\\")) }
             text.append(byte)

@@ -23,13 +23,22 @@ package struct JSONScanner: ~Escapable {
         return true
     }
 
-    /// Skips bytes while `isWanted` returns true, and returns them as text.
-    @discardableResult
+    /// Skips the spaces that JSON allows.
     @_lifetime(self: copy self)
-    package mutating func take(while isWanted: (UInt8) -> Bool) -> String {
+    package mutating func skipBlanks() {
+        while let byte = next, byte <= 0x20, byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 {
+            position += 1
+        }
+    }
+
+    /// Skips the bytes up to a space, a comma or a closing bracket, and returns them.
+    @_lifetime(copy self)
+    package mutating func word() -> RawSpan {
         let start = position
-        while let byte = next, isWanted(byte) { position += 1 }
-        return text.extracting(start..<position).validatedString() ?? ""
+        while let byte = next, byte > 0x20, byte != UInt8(ascii: ","), byte | 0x20 != UInt8(ascii: "}") {
+            position += 1
+        }
+        return text.extracting(start..<position)
     }
 
     /// Skips spaces as C's `isspace` defines them, like OpenSIPS does. Does nothing if `isAllowed` is false.

@@ -7,8 +7,9 @@ package enum KeyHash {
         var hash: UInt32 = 0
         var position = 0
         while position + 4 <= bytes.byteCount {
-            var value: UInt32 = 0
-            for index in position..<(position + 4) { value = value &* 256 &+ signed(bytes.uint8(uncheckedAt: index)) }
+            // The same as the loop below: a byte with its highest bit set counts 256 less.
+            let word = bytes.uint32(uncheckedAt: position).byteSwapped
+            let value = word &- (word & 0x8080_8080) &<< 1
             hash &+= value ^ (value >> 3)
             position += 4
         }

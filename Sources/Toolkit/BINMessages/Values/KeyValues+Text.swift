@@ -33,7 +33,7 @@ extension KeyValues {
 
     /// Returns whether a text has the form of ``text``. For some rare texts of this form, the answer is false.
     package static func isNormal(_ text: RawSpan) -> Bool {
-        guard !text.isEmpty else { return true }
+        guard !text.isEmpty, !isTag(text) else { return true }
         var scanner = JSONScanner(text)
         guard scanner.take(UInt8(ascii: "{")) else { return false }
         repeat {
@@ -42,6 +42,14 @@ extension KeyValues {
             else { return false }
         } while scanner.take(UInt8(ascii: ","))
         return scanner.take(UInt8(ascii: "}")) && scanner.isAtEnd
+    }
+
+    /// Returns whether a text has only a sharing tag without escapes, as most maps do.
+    @inline(always)
+    private static func isTag(_ text: RawSpan) -> Bool {
+        let end = text.byteCount &- 2
+        return end >= 8 && text.extracting(first: 8).isEqual(#"{"_st":""#) && text.extracting(last: 2).isEqual(#""}"#)
+            && text.extracting(8..<end).needsNoEscapeInJSON
     }
 
     /// Returns the string value of a key in the text form of a map. Parses the whole map only if it has escapes.

@@ -12,7 +12,12 @@ package struct TextArena: Sendable {
     /// Creates an arena that needs no further memory for `capacity` bytes.
     package init(capacity: Int) { storage = [UInt8](repeating: 0, count: capacity) }
 
-    init(_ bytes: RawSpan) { (storage, count) = (bytes.array, bytes.byteCount) }
+    /// Creates an arena whose texts lie in `bytes`, such as a packet. It shares their memory until a text is added.
+    @inline(always)
+    init(_ bytes: consuming [UInt8]) {
+        count = bytes.count
+        storage = bytes
+    }
 
     /// All texts as an array, which is usually a copy.
     package var bytes: [UInt8] { count == storage.count ? storage : span.array }
@@ -23,8 +28,21 @@ package struct TextArena: Sendable {
         borrowing get { unsafe _overrideLifetime(storage.span.bytes.extracting(first: count), borrowing: self) }
     }
 
+    /// All texts and the room after them, from which an encoder can copy whole blocks.
+    var spanWithRoom: RawSpan {
+        @inline(__always) @_lifetime(borrow self)
+        borrowing get { unsafe _overrideLifetime(storage.span.bytes, borrowing: self) }
+    }
+
+    /// Lends ``span`` from an arena that is the property of a class.
+    @inline(always)
+    func withSpan<Value>(_ body: (RawSpan) -> Value) -> Value { body(span) }
+
     /// A text as a string that keeps all its bytes.
     subscript(text: Text) -> String { text.isEmpty ? "" : String(wire: bytes(of: text)) }
+
+    /// The same for a text that is known to have only ASCII characters.
+    subscript(ascii text: Text) -> String { String(ascii: bytes(of: text)) }
 
     /// Returns the bytes of a text; none if it does not lie in this arena.
     @inline(__always)

@@ -1,41 +1,33 @@
 package import BINWire
 
+/// Finds out whether several texts have only ASCII characters other than NUL.
+struct PlainScan {
+    private var marks: UInt64 = 0
+
+    /// The highest bit of a byte is set if the byte is not ASCII, or after 1 was subtracted from 0.
+    @inline(always)
+    mutating func add(_ word: UInt64) { marks |= word | (word &- 0x0101_0101_0101_0101) }
+
+    var isPlain: Bool { marks & 0x8080_8080_8080_8080 == 0 }
+}
+
 extension RawSpan {
     private static var ones: UInt64 { 0x0101_0101_0101_0101 }
-
-    /// Calls `body` with the bytes of a text, eight at a time. Calls can overlap, and a short text is repeated.
-    @inline(__always)
-    private func forEachWord(of text: Text, _ body: (UInt64) -> Void) {
-        let length = Int(text.length)
-        var position = Int(text.offset)
-        if length >= 8 {
-            let last = position &+ length &- 8
-            body(uint64(uncheckedAt: position))
-            body(uint64(uncheckedAt: last))
-            position &+= 8
-            while position < last {
-                body(uint64(uncheckedAt: position))
-                position &+= 8
-            }
-        } else if length >= 4 {
-            let end = uint32(uncheckedAt: position &+ length &- 4)
-            body(UInt64(uint32(uncheckedAt: position)) | UInt64(end) << 32)
-        } else if length > 0 {
-            let middle = uint8(uncheckedAt: position &+ length / 2)
-            let end = uint8(uncheckedAt: position &+ length &- 1)
-            let word = UInt64(uint8(uncheckedAt: position)) | UInt64(middle) << 8 | UInt64(end) << 16
-            body(word | word << 24 | word << 48)
-        }
-    }
 
     /// Returns whether a text lies in this span and has only ASCII characters other than NUL, as most texts have.
     @inline(__always)
     func isPlain(_ text: Text) -> Bool {
         guard text.range.upperBound <= byteCount else { return false }
-        // The highest bit of a byte is set if the byte is not ASCII, or after 1 was subtracted from 0.
-        var marks: UInt64 = 0
-        forEachWord(of: text) { marks |= $0 | ($0 &- Self.ones) }
-        return marks & 0x8080_8080_8080_8080 == 0
+        var result = PlainScan()
+        unsafe scan(text, into: &result)
+        return result.isPlain
+    }
+
+    /// Adds a text to a scan. The caller must know that the text lies in this span, as a decoded one does.
+    @inline(always) @unsafe
+    func scan(_ text: Text, into scan: inout PlainScan) {
+        assert(text.range.upperBound <= byteCount)
+        forEachWord(of: text) { scan.add($0) }
     }
 
     /// Whether the span has only ASCII characters other than NUL.

@@ -2,8 +2,9 @@ package import BINWire
 
 /// Named values, such as those of a JSON object, from which a ``Composer`` builds a message.
 package protocol FieldSource {
-    /// The names of all values. A message is composed only in a layout that has a field for each name.
-    var names: [String] { get }
+    func has(_ name: String) -> Bool
+    /// Returns the name of a value for which no field has asked. A message is composed only in a layout without one.
+    func name(besides fields: ArraySlice<StaticString>) -> String?
     /// Returns the value of an integer field, or nil if no integer has that name.
     func integer(_ name: String, _ meaning: Meaning) -> Int64?
     func bytes(_ name: String, _ meaning: Meaning) -> [UInt8]?
@@ -24,16 +25,18 @@ package protocol FormSource: FieldSource {
 
 /// Builds a message from named values, such as those in the JSON output of the tools. The texts are in `arena`.
 package struct Composer: FieldVisitor {
-    package private(set) var arena = TextArena()
+    package private(set) var arena = TextArena(capacity: 256)
     /// The field that had no suitable value, if composing failed.
     package private(set) var failedField: String?
     /// If ``failedField`` begins a block of optional fields at the end of the message, the number of that block.
     private(set) var failedRemainder: Int?
 
     private var strayField: String?
-    private var sources: [any FieldSource]
-    /// The names of the fields visited so far, for each of ``sources``.
-    private var visited: [Set<String>] = [[]]
+    private var source: any FieldSource
+    /// The sources around the present one, each with the number of names that were visited before that one began.
+    private var outer: [(source: any FieldSource, visited: Int)] = []
+    /// The names of the fields visited so far in the present source, and in those around it.
+    private var visited: [StaticString] = []
     private let absentRemainders: Set<Int>
     private var remainders = 0
     private let cases: [UInt16: [Int64: String]]
@@ -42,34 +45,29 @@ package struct Composer: FieldVisitor {
     ///   (``FieldVisitor/beginRemainder(_:)``). The caller adds each ``failedRemainder`` and tries again.
     init(_ source: any FieldSource, absentRemainders: Set<Int> = [], cases: [UInt16: [Int64: String]] = [:]) {
         self.cases = cases
-        sources = [source]
+        self.source = source
+        visited.reserveCapacity(32)
         self.absentRemainders = absentRemainders
     }
 
-    private var source: any FieldSource { sources[sources.count - 1] }
-
     private mutating func visit(_ name: StaticString) -> String {
-        let name = name.description
-        visited[visited.count - 1].insert(name)
-        return name
+        visited.append(name)
+        return name.description
     }
 
-    private mutating func push(_ source: any FieldSource) {
-        sources.append(source)
-        visited.append([])
+    private mutating func push(_ inner: any FieldSource) {
+        outer.append((exchange(&source, with: inner), visited.count))
     }
 
     private mutating func pop() {
-        let asked = visited.removeLast()
-        let source = sources.removeLast()
-        strayField = strayField ?? source.names.first { !asked.contains($0) }
+        guard let (former, start) = outer.popLast() else { return }
+        strayField = strayField ?? source.name(besides: visited[start...])
+        visited.removeLast(visited.count - start)
+        source = former
     }
 
     /// Returns the name of the first value that is not a field of the message; nil if all were used.
-    mutating func finish() -> String? {
-        pop()
-        return strayField
-    }
+    func finish() -> String? { strayField ?? source.name(besides: visited[...]) }
 
     /// Returns `value`. If it is nil, throws an error and records `field` as the failed one.
     private mutating func value<Value>(_ field: FieldLabel, _ value: Value?) throws(WireError) -> Value {
@@ -96,13 +94,13 @@ package struct Composer: FieldVisitor {
         let name = visit(field.name)
         guard field.form != .plain else { return source.records(name) }
         // If a remainder begins with a missing optional, the whole remainder is absent.
-        if field.form == .optional, failedRemainder == nil, !source.names.contains(name) { return [] }
+        if field.form == .optional, failedRemainder == nil, !source.has(name) { return [] }
         return (source as? any FormSource)?.records(field)
     }
 
     package mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         // A growing struct has its latest version, unless the source names another one.
-        if field.form == .version, !source.names.contains(field.name.description) { return }
+        if field.form == .version, !source.has(field.name.description) { return }
         value = try self.value(field, number(field).flatMap { Int32(exactly: $0) })
     }
 
@@ -178,7 +176,8 @@ package struct Composer: FieldVisitor {
 
 /// The source of a group that has no values.
 private struct NoFields: FieldSource {
-    var names: [String] { [] }
+    func has(_ name: String) -> Bool { false }
+    func name(besides fields: ArraySlice<StaticString>) -> String? { nil }
     func integer(_ name: String, _ meaning: Meaning) -> Int64? { nil }
     func bytes(_ name: String, _ meaning: Meaning) -> [UInt8]? { nil }
     func integers(_ name: String) -> [Int64]? { nil }

@@ -4,17 +4,15 @@ public import BINWire
 @usableFromInline
 package struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
     let source: RawSpan
-    var writer: PacketWriter
+    var writer: WriteCursor
 
-    /// Creates an encoder that appends to the packet that `writer` has begun.
+    /// Creates an encoder that appends at the cursor of a writer. Store its ``writer`` there afterwards.
+    @inline(always)
     @_lifetime(copy source)
-    package init(source: RawSpan, writer: consuming PacketWriter) {
+    init(source: RawSpan, writer: WriteCursor) {
         self.source = source
         self.writer = writer
     }
-
-    /// Returns the writer with the encoded fields.
-    package consuming func finish() -> PacketWriter { writer }
 
     @inline(__always)
     @usableFromInline
@@ -58,10 +56,20 @@ package struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
         for value in values { try writer.write(value) }
     }
 
+    @inline(__always)
     @usableFromInline
     package mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
-        guard count > 0 else { return }
-        for text in try values.texts(in: source) { try writer.write(text, in: source) }
+        if count > 0 { writer = try Self.write(values, in: source, at: writer) }
+    }
+
+    /// Takes the cursor as a value, so that the encoder can stay in registers.
+    @inline(never)
+    private static func write(_ list: TextList, in source: RawSpan, at start: WriteCursor) throws(WireError)
+        -> WriteCursor
+    {
+        var cursor = start
+        for text in try list.texts(in: source) { try cursor.write(text, in: source) }
+        return cursor
     }
 
     @inline(__always)

@@ -84,13 +84,15 @@ extension RowFormat where Row: TableRow {
     package init() {
         self.init(
             decode: { entries, edits in
-                var coder = FieldCoder(packet: entries.packet)
-                for index in 0..<entries.count {
-                    let (key, row, version) = entries[index]
-                    if let version {
-                        edits.append(.set(try coder.read(Row.self, in: row, version: version)))
-                    } else {
-                        edits.append(.remove(try coder.read(key: Row.ID.self, of: Row.self, in: key)))
+                let packet = entries.packet
+                unsafe try FieldCoder.reading(packet.span.bytes) { coder in
+                    for index in 0..<entries.count {
+                        let (key, row, version) = entries[index]
+                        if let version {
+                            edits.append(.set(try coder.read(Row.self, in: row, version: version)))
+                        } else {
+                            edits.append(.remove(try coder.read(key: Row.ID.self, of: Row.self, in: key)))
+                        }
                     }
                 }
             }, comparison: Self.comparingBytes)

@@ -49,9 +49,8 @@ package struct TableWriter<Row: TableRow>: ~Copyable, Sendable {
     /// Decodes the entry of a slot.
     @inlinable
     package static func row(in entry: [UInt8]) throws -> Row {
-        var coder = FieldCoder(packet: entry)
         let (range, version) = EntryBatch.row(in: entry)
-        return try coder.read(Row.self, in: range, version: version)
+        return unsafe try FieldCoder.reading(entry.span.bytes) { try $0.read(Row.self, in: range, version: version) }
     }
 
     @usableFromInline

@@ -13,7 +13,9 @@ extension FuzzProperty {
         let release = releases[Int(choice >> 3) % releases.count]
         var known = ReplicationConsumer(release: release)
         var unknown = ReplicationConsumer()
+        var (keeping, borrowing) = (known, known)
         try forEachPacket(input) { packet, header throws(Violation) in
+            try compareForms(packet, &keeping, &borrowing)
             _ = try? unknown.events(of: packet, header)
             // Errors and events of an envelope concern the packets in it.
             let length = Envelope.statedContent(packet, header)?.bytes ?? header.length
@@ -44,6 +46,17 @@ extension FuzzProperty {
     }
 }
 
+/// Requires that a consumer lends what it returns as values.
+private func compareForms(
+    _ packet: RawSpan, _ keeping: inout ReplicationConsumer, _ borrowing: inout ReplicationConsumer
+) throws(Violation) {
+    var lent: [EventOutline] = []
+    let isLent = (try? borrowing.forEach(in: packet) { lent.append(EventOutline($0)) }) != nil
+    try require(isLent || lent.isEmpty, "a refused packet has events")
+    guard let events = try? keeping.events(of: packet.array) else { return }
+    try require(isLent && lent == events.flatMap(EventOutline.all), "\(events) were lent as \(lent)")
+}
+
 private enum Consumed {
     /// Returns the change that a receiver reads. Senders leave out some pipes (RL-7), some flags of contacts, and the
     /// suffix `/b` of names.
@@ -51,13 +64,17 @@ private enum Consumed {
         _ change: ReplicationChange, towards release: Release, _ read: ReplicationChange?
     ) -> ReplicationChange {
         switch (change, read) {
-        case (.profileCounts(var counts), _):
+        case (.profileCounts(let received), _):
+            var counts = Array(received)
             for index in counts.indices { counts[index].profile = counts[index].profile.withoutReplicationSuffix }
-            return .profileCounts(counts)
-        case (.pipeCounts(var pipes), _):
-            guard release >= Release(3, 3, 0) else { return .pipeCounts(pipes.filter { !$0.flags.contains(.cachedb) }) }
+            return .profileCounts(ReceivedCounts(counts))
+        case (.pipeCounts(let received), _):
+            var pipes = Array(received)
+            guard release >= Release(3, 3, 0) else {
+                return .pipeCounts(ReceivedCounts(pipes.filter { !$0.flags.contains(.cachedb) }))
+            }
             for index in pipes.indices { pipes[index].name = pipes[index].name.withoutReplicationSuffix }
-            return .pipeCounts(pipes.filter { $0.flags.contains(.bin) })
+            return .pipeCounts(ReceivedCounts(pipes.filter { $0.flags.contains(.bin) }))
         case (.contactInserted(var contact), .contactInserted(let read)):
             if read.flags.isSubset(of: contact.flags) { contact.flags = read.flags }
             return .contactInserted(contact)

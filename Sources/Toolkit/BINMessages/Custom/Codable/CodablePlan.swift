@@ -1,5 +1,3 @@
-import Synchronization
-
 /// The fields of a `Codable` type, in the order in which its `init(from:)` asks for them (UM-16, UM-17).
 ///
 /// It never changes, so threads can share it. The compiler cannot check that for the types and the blank value.
@@ -34,12 +32,12 @@ final class CodablePlan: @unchecked Sendable {
     /// - Parameter outer: the types whose plans wait for this one.
     static func of<Value: Codable>(_: Value.Type, inside outer: [ObjectIdentifier] = []) -> CodablePlan {
         let facts = TypeFacts.of(Value.self)
-        return facts.plan.load() ?? facts.plan.storeIfNil(CodablePlan(Value.self, inside: outer))
+        return facts.plan ?? facts.store(CodablePlan(Value.self, inside: outer))
     }
 
     /// Returns nil for a type that is not `Codable`.
     static func of<Value>(structure _: Value.Type, inside outer: [ObjectIdentifier] = []) -> CodablePlan? {
-        TypeFacts.of(Value.self).plan.load() ?? (Value.self as? any Codable.Type).map { of($0, inside: outer) }
+        TypeFacts.of(Value.self).plan ?? (Value.self as? any Codable.Type).map { of($0, inside: outer) }
     }
 
     private init<Value: Codable>(_: Value.Type, inside outer: [ObjectIdentifier]) {

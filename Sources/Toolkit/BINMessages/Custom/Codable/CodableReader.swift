@@ -23,7 +23,7 @@ final class CodableReader: FieldSupply {
         _: Value.Type, by plan: CodablePlan, in name: StaticString, with coder: inout FieldCoder
     ) throws(CodingStopped) -> Value {
         let variant = plan.isEnum ? try readCase(of: plan, in: name, with: &coder) : plan.cases[0]
-        let reader = CodableReader(variant, of: Value.self, exchange(&coder, with: FieldCoder(packet: [])))
+        let reader = CodableReader(variant, of: Value.self, exchange(&coder, with: FieldCoder()))
         defer { swap(&coder, &reader.progress.coder) }
         do {
             let value = try Value(from: reader)

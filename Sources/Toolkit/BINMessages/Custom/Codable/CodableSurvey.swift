@@ -1,5 +1,3 @@
-import Synchronization
-
 /// Finds the fields of a `Codable` type, by giving empty values to its `init(from:)`.
 final class CodableSurvey: FieldSupply {
     private var asked: [(key: String, type: any Decodable.Type, isOptional: Bool)] = []
@@ -37,7 +35,7 @@ final class CodableSurvey: FieldSupply {
         guard asked.count < SchemaLimits.fields else { throw refuse("it has more than \(SchemaLimits.fields) fields") }
         asked.append((key, Value.self, optionalKey.take() == key))
         if let blank = blank(of: Value.self, inside: outer) { return blank }
-        if let cause = TypeFacts.of(Value.self).plan.load()?.mistake { throw refuse("in '\(key)', \(cause)") }
+        if let cause = TypeFacts.of(Value.self).plan?.mistake { throw refuse("in '\(key)', \(cause)") }
         throw refuse("'\(key)' has the type \(Value.self), which contains itself or refuses empty values")
     }
 

@@ -35,7 +35,7 @@ final class CodableWriter: Swift.Encoder {
     static func write(
         _ value: some Encodable, by plan: CodablePlan, in name: StaticString, with coder: inout FieldCoder
     ) {
-        let writer = CodableWriter(plan, in: name, exchange(&coder, with: FieldCoder(packet: [])))
+        let writer = CodableWriter(plan, in: name, exchange(&coder, with: FieldCoder()))
         do { try value.encode(to: writer) } catch { writer.progress.coder.refuse(name, conversion: error) }
         if writer.progress.awaitsCase { writer.refuse("its encode(to:) names no case") }
         if let missing = writer.progress.advance(to: nil) {

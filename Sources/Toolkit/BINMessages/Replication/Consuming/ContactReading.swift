@@ -31,39 +31,39 @@ extension AoRRecord {
 }
 
 extension Contact {
-    /// Creates a contact from a decoded record. Copies the part of `bytes` with the texts, but makes no strings.
-    @inline(always)
-    init(
-        _ decoded: ContactRecord, hasID: Bool, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool
+    /// Becomes the contact of a record that has passed ``ContactRecord/check()``. It makes no strings.
+    /// - Parameter part: the bytes from `start` on that have the texts. The contact shares their memory.
+    @inline(never)
+    mutating func read(
+        _ decoded: borrowing ContactRecord, hasID: Bool, _ bytes: RawSpan, keeping part: [UInt8], from start: Int = 0,
+        exact: Bool
     ) throws(FieldFlaw) {
-        guard !decoded.aor.isEmpty else { throw FieldFlaw(.wire(.valueOutOfRange), "aor") }
-        var record = decoded
-        record.serverID = 0
-        record.match = ContactMatch()
-        record.contactID = hasID ? ContactID(decoded.contactID).value : 0
-        // The domain is the first text of every layout.
-        let start = decoded.domain.offset
-        var end = start
-        var arePlain = true
-        record.forEachText { _, text in
-            guard !text.isEmpty else { return text = Text() }
-            if !bytes.isPlain(text) { arePlain = false }
-            end = max(end, text.offset &+ text.length)
-            text.offset &-= start
-        }
-        if !arePlain, !exact { try decoded.checkTexts(in: bytes) }
-        let matching = layout.hasMatch ? try ContactMatching(decoded.match, in: bytes) : .receiverDefault
-        self.init(
-            record, TextArena(bytes.extracting(Int(start)..<Int(end))), hasID: hasID, isPlain: arePlain,
-            matching: matching)
+        let isPlain = assign(decoded, hasID: hasID, keeping: part, from: start)
+        if !isPlain, !exact { try decoded.checkTexts(in: bytes) }
+        if decoded.match.mode != -1 { matching = try ContactMatching(decoded.match, in: bytes) }
+        normalize()
     }
 
-    init(_ message: ContactInsert, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
-        try self.init(message.record, hasID: layout.hasContactIDInInsert, in: layout, bytes, exact: exact)
+    /// Creates the contact of a sync chunk. It copies only the chunk, because a packet has a hundred.
+    init(_ chunk: ContactSyncChunk, at place: Range<Int>, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool)
+        throws(FieldFlaw)
+    {
+        try chunk.contact.record.check()
+        self.init()
+        try read(
+            chunk.contact.record, hasID: layout.hasContactIDInInsert, bytes, keeping: bytes.extracting(place).array,
+            from: place.lowerBound, exact: exact)
     }
 }
 
 extension ContactRecord {
+    /// Throws an error if the AoR is empty, or the mode of the match block is unknown (UL-7).
+    @inline(always)
+    func check() throws(FieldFlaw) {
+        guard !aor.isEmpty else { throw FieldFlaw(.wire(.valueOutOfRange), "aor") }
+        guard (-1...2).contains(match.mode) else { throw FieldFlaw(.wire(.valueOutOfRange), "matchMode") }
+    }
+
     /// Throws an error for the first text that is not UTF-8. Key/values may have any bytes (UL-12).
     fileprivate func checkTexts(in bytes: RawSpan) throws(FieldFlaw) {
         var record = self
@@ -83,29 +83,31 @@ extension ContactKey {
             uri: try message.contact.owned(in: bytes, "contact", exact: exact),
             callID: try message.callID.owned(in: bytes, "callid", exact: exact),
             cseq: message.cseq,
-            matching: layout.hasMatch ? try ContactMatching(message.match, in: bytes) : .receiverDefault)
+            matching: try ContactMatching(message.match, in: bytes))
     }
 }
 
 extension ContactMatching {
     /// Converts a received match block. Throws if the mode is unknown (UL-7).
+    @inline(always)
     init(_ match: ContactMatch, in bytes: RawSpan) throws(FieldFlaw) {
         switch match.mode {
         case -1: self = .receiverDefault
         case 0: self = .uri
         case 1: self = .uriAndCallID
-        case 2:
-            let texts: [Text]
-            do throws(WireError) {
-                texts = try match.parameters.texts(in: bytes)
-            } catch {
-                throw FieldFlaw(.wire(error.code), "matchParams")
-            }
-            var names: [String] = []
-            for text in texts { names.append(try text.owned(in: bytes, "matchParams", names.count)) }
-            self = .parameters(names)
+        case 2: self = .parameters(try Self.names(match.parameters, in: bytes))
         default: throw FieldFlaw(.wire(.valueOutOfRange), "matchMode")
         }
+    }
+
+    private static func names(_ list: TextList, in bytes: RawSpan) throws(FieldFlaw) -> [String] {
+        let texts: [Text]
+        do throws(WireError) { texts = try list.texts(in: bytes) } catch {
+            throw FieldFlaw(.wire(error.code), "matchParams")
+        }
+        var names: [String] = []
+        for text in texts { names.append(try text.owned(in: bytes, "matchParams", names.count)) }
+        return names
     }
 }
 

@@ -35,6 +35,7 @@ extension DecodingFailure {
     }
 
     /// Creates a failure from a ``Decoder`` error, which names no field. Reads the body again to find the field's name.
+    @inline(never)
     init<M: Message>(
         _ error: WireError, _ message: M.Type, in layout: M.Layout, _ bytes: RawSpan, body: Range<Int>
     ) {
@@ -45,6 +46,7 @@ extension DecodingFailure {
     }
 
     /// Creates a failure from a refused value. Reads the body again to find the offset of the field.
+    @inline(never)
     init<M: Message>(
         _ flaw: FieldFlaw, _ message: M.Type, in layout: M.Layout, _ bytes: RawSpan, body: Range<Int>
     ) {
@@ -70,5 +72,20 @@ extension DecodingFailure {
             failedField = describer.failedField
         }
         return (describer.finish(), failedField)
+    }
+}
+
+extension Message {
+    /// Decodes a body, and passes the message to `use`. An error of either step names its field and its offset.
+    @inline(always)
+    mutating func read<Value>(
+        _ bytes: RawSpan, _ body: Range<Int>, in layout: Layout, _ use: (inout Self) throws(FieldFlaw) -> Value
+    ) throws(DecodingFailure) -> Value {
+        do throws(WireError) { try decodeBody(bytes, range: body, in: layout) } catch {
+            throw DecodingFailure(error, Self.self, in: layout, bytes, body: body)
+        }
+        do throws(FieldFlaw) { return try use(&self) } catch {
+            throw DecodingFailure(error, Self.self, in: layout, bytes, body: body)
+        }
     }
 }

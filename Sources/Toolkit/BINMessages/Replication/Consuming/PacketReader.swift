@@ -22,80 +22,61 @@ struct PacketReader: ~Escapable {
         DecodingFailure(reason, packet, at: offset)
     }
 
-    /// Decodes the packet into `message`. Returns the layout that the sender's release uses.
-    private func decode<M: Message>(_ message: inout M, _ layout: M.Layout?) throws(DecodingFailure) -> M.Layout {
+    /// Returns the layout of the sender's release. Throws if that has no such message, or another version of it.
+    private func checked<Layout>(_ layout: Layout?) throws(DecodingFailure) -> Layout {
         guard let layout else { throw failure(.wrongRelease(ReleaseSet(release))) }
         guard hasOwnVersion else { throw failure(.undeclaredVersion(packet.header.version)) }
-        do throws(WireError) {
-            try message.decodeBody(packet.bytes, range: packet.body, in: layout)
-            return layout
-        } catch {
-            throw DecodingFailure(error, M.self, in: layout, packet.bytes, body: packet.body)
-        }
+        return layout
+    }
+
+    /// Decodes the packet into `message`. Returns the layout that the sender's release uses.
+    private func decode<M: Message>(_ message: inout M, _ layout: M.Layout?) throws(DecodingFailure) -> M.Layout {
+        let layout = try checked(layout)
+        try message.read(packet.bytes, packet.body, in: layout) { _ throws(FieldFlaw) in }
+        return layout
     }
 
     /// Decodes a message and converts it to a value without references to the packet.
     @inline(__always)
     private func read<M: Message, Value>(
-        _: M.Type, _ layout: M.Layout?, _ value: (M, M.Layout, RawSpan) throws(FieldFlaw) -> Value
+        _: M.Type, _ layout: M.Layout?, _ value: (M, M.Layout, RawSpan, Bool) throws(FieldFlaw) -> Value
     ) throws(DecodingFailure) -> Value {
+        let (layout, bytes, exact) = (try checked(layout), packet.bytes, exact)
         var message = M()
-        let layout = try decode(&message, layout)
-        do throws(FieldFlaw) {
-            return try value(message, layout, packet.bytes)
-        } catch {
-            throw DecodingFailure(error, M.self, in: layout, packet.bytes, body: packet.body)
-        }
-    }
-
-    @inline(__always)
-    private func read<M: Message, Value>(
-        _ message: M.Type, _ layout: M.Layout?, _ value: (M, M.Layout, RawSpan, Bool) throws(FieldFlaw) -> Value
-    ) throws(DecodingFailure) -> Value {
-        let exact = exact
-        return try read(message, layout) { message, layout, bytes throws(FieldFlaw) in
+        return try message.read(bytes, packet.body, in: layout) { message throws(FieldFlaw) in
             try value(message, layout, bytes, exact)
         }
     }
 
-    /// Returns the contact of an insert or update. It is inlined, because each return would copy the large value.
-    @inline(always)
-    func contact(isUpdate: Bool) throws(DecodingFailure) -> Contact {
-        let record: ContactRecord
-        let layout: ContactLayout
-        if isUpdate {
-            var message = ContactUpdate()
-            layout = try decode(&message, layouts.contact)
-            record = message.record
-        } else {
-            var message = ContactInsert()
-            layout = try decode(&message, layouts.contact)
-            record = message.record
-        }
-        let hasID = isUpdate ? layout.hasContactIDInUpdate : layout.hasContactIDInInsert
-        do throws(FieldFlaw) {
-            return try Contact(record, hasID: hasID, in: layout, packet.bytes, exact: exact)
-        } catch {
-            throw isUpdate
-                ? DecodingFailure(error, ContactUpdate.self, in: layout, packet.bytes, body: packet.body)
-                : DecodingFailure(error, ContactInsert.self, in: layout, packet.bytes, body: packet.body)
+    /// Returns nil unless the packet has a contact or counters.
+    func frequentKind() throws(DecodingFailure) -> FrequentPacket.Kind? {
+        switch kind {
+        case .contactInsert: .insert(try checked(layouts.contact))
+        case .contactUpdate: .update(try checked(layouts.contact))
+        case .profileCounters: .profiles(try checked(layouts.profile))
+        case .pipeCounters: .pipes(try checked(layouts.pipe))
+        default: nil
         }
     }
 
-    /// Returns the change that the packet reports; nil for contacts, syncs, and messages that consumers do not read.
+    /// Returns the change that the packet reports; nil for frequent packets, syncs, and messages that consumers do not read.
     func change() throws(DecodingFailure) -> ReplicationChange? {
         switch kind {
         case .aorInsert: .aorInserted(try read(AoRInsert.self, layouts.contact, AoRRecord.init))
         case .aorDelete: .aorDeleted(try read(AoRDelete.self, layouts.contact, AddressOfRecord.init))
         case .contactDelete: .contactDeleted(try read(ContactDelete.self, layouts.contact, ContactKey.init))
-        case .profileCounters: .profileCounts(try read(ProfileCounters.self, layouts.profile, ProfileCount.counts))
-        case .pipeCounters: .pipeCounts(try read(PipeCounters.self, layouts.pipe, PipeCount.counts))
-        case .pipeAggregateEdge:
-            .bridgeAggregate(try read(PipeAggregateEdge.self, layouts.pipe, BridgeAggregate.init))
-        case .pipeAggregateCore:
-            .bridgeAggregate(try read(PipeAggregateCore.self, layouts.pipe, BridgeAggregate.init))
+        case .pipeAggregateEdge: try aggregate(PipeAggregateEdge.self, .edge)
+        case .pipeAggregateCore: try aggregate(PipeAggregateCore.self, .core)
         case nil where packet.mayConcernConsumers: throw failure(.wrongRelease(ReleaseSet(release)))
         default: nil
+        }
+    }
+
+    private func aggregate<M: SingleGroupMessage>(_: M.Type, _ hop: BridgeAggregate.Hop) throws(DecodingFailure)
+        -> ReplicationChange where M.Content == PipeAggregate
+    {
+        try read(M.self, layouts.pipe) { message, _, bytes, _ throws(FieldFlaw) in
+            .bridgeAggregate(try BridgeAggregate(hop, message.content, bytes))
         }
     }
 
@@ -126,18 +107,12 @@ struct PacketReader: ~Escapable {
     }
 
     private func read(_ content: Range<Int>, _ layout: ContactLayout) throws(DecodingFailure) -> ReplicationChange {
+        let (bytes, exact) = (packet.bytes, exact)
         var chunk = ContactSyncChunk()
-        do throws(WireError) {
-            try chunk.decodeBody(packet.bytes, range: content, in: layout)
-        } catch {
-            throw DecodingFailure(error, ContactSyncChunk.self, in: layout, packet.bytes, body: content)
-        }
-        do throws(FieldFlaw) {
-            return chunk.kind == 0
-                ? .aorSynced(try AoRRecord(chunk.aor, in: layout, packet.bytes, exact: exact))
-                : .contactSynced(try Contact(chunk.contact, in: layout, packet.bytes, exact: exact))
-        } catch {
-            throw DecodingFailure(error, ContactSyncChunk.self, in: layout, packet.bytes, body: content)
+        return try chunk.read(bytes, content, in: layout) { chunk throws(FieldFlaw) in
+            chunk.kind == 0
+                ? .aorSynced(try AoRRecord(chunk.aor, in: layout, bytes, exact: exact))
+                : .contactSynced(try Contact(chunk, at: content, in: layout, bytes, exact: exact))
         }
     }
 }

@@ -11,7 +11,7 @@ public import BINWire
 ///
 /// If a packet cannot be decoded to its last byte, the consumer throws an error with the field and its offset, and
 /// reports no event. It also refuses texts that are not UTF-8, and values that no receiver may use (Spec/receiver.md,
-/// RX-30, RX-37).
+/// RX-30, RX-37). For high rates, ``forEach(in:_:)`` reads contacts and counters without making values.
 ///
 /// If ``release`` is nil, the consumer derives the release of each sender from its packets (``Interpreter``). That
 /// costs several times as much, and the first packets of a sender may be misread. The consumer does not check whether
@@ -19,7 +19,7 @@ public import BINWire
 public struct ReplicationConsumer: Sendable {
     /// The release of all senders. If nil, the consumer derives the release of each sender from its packets.
     public let release: Release?
-    /// Whether contacts with texts that are not UTF-8 are returned with all their bytes, instead of being errors.
+    /// Whether texts that are not UTF-8 are returned with all their bytes, instead of being errors.
     package var keepsAllBytes = false
     /// The maximum number of concurrent syncs whose chunks are counted. The beginning and end of further syncs are not
     /// reported, only their AoRs and contacts.
@@ -29,15 +29,18 @@ public struct ReplicationConsumer: Sendable {
     private var description = PacketDescription()
     private var messages: [Release: ReleaseMessages] = [:]
     private let known: ReleaseMessages?
+    private var headers: FrequentHeaders
+    @usableFromInline var frequent = FrequentMessages()
     /// The running syncs, and whether the consumer has reported their beginning.
     private var syncs: [ReplicationOrigin: (summary: ContactSyncSummary, isReported: Bool)] = [:]
     /// The last single event that was returned. The next one takes its memory, unless the caller kept the array.
-    private var lastEvent: [ReplicationEvent] = []
+    private var lastEvent = [ReplicationEvent(.contactSyncBegan, from: .unnamed)]
 
     /// - Parameter release: the release of all senders, if it is known.
     public init(release: Release? = nil) {
         self.release = release
         self.known = release.map { ReleaseMessages($0) }
+        self.headers = FrequentHeaders(known?.layouts)
         self.interpreter = release == nil ? Interpreter() : nil
     }
 
@@ -47,6 +50,8 @@ public struct ReplicationConsumer: Sendable {
     public mutating func events(
         of bytes: RawSpan, _ header: PacketHeader, from address: IPAddress = .unspecified
     ) throws(DecodingFailure) -> [ReplicationEvent] {
+        let isWhole = header.framing == .v2_3 && header.length == bytes.byteCount
+        if isWhole, headers.recognise(bytes, as: &frequent.packet) { return try frequentEvent(in: bytes.array) }
         let packet: OpenedPacket
         do throws(WireError) {
             packet = try OpenedPacket(bytes, header)
@@ -56,14 +61,14 @@ public struct ReplicationConsumer: Sendable {
         }
         let origin = ReplicationOrigin(packet)
         if let reader = try reader(of: packet, from: address) {
-            let kind = reader.kind
-            switch kind {
+            if let kind = try reader.frequentKind() {
+                if release == nil { frequent = FrequentMessages() }
+                frequent.packet = FrequentPacket(kind: kind, body: packet.body, origin: origin)
+                return try frequentEvent(in: packet.bytes.array)
+            }
+            switch reader.kind {
             case .syncPacket where packet.syncsContacts: return try syncEvents(reader, origin, isEnd: false)
             case .syncEnd where packet.syncsContacts: return try syncEvents(reader, origin, isEnd: true)
-            case .contactInsert, .contactUpdate:
-                let isUpdate = kind == .contactUpdate
-                let contact = try reader.contact(isUpdate: isUpdate)
-                return single(isUpdate ? .contactUpdated(contact) : .contactInserted(contact), from: origin)
             default:
                 if let change = try reader.change() { return single(change, from: origin) }
             }
@@ -76,6 +81,33 @@ public struct ReplicationConsumer: Sendable {
     /// Returns the events of exactly one packet, in any framing.
     public mutating func events(of packet: [UInt8]) throws(DecodingFailure) -> [ReplicationEvent] {
         let bytes = unsafe packet.span.bytes
+        if headers.recognise(bytes, as: &frequent.packet) { return try frequentEvent(in: packet) }
+        return try events(ofWhole: bytes)
+    }
+
+    @inline(never)
+    private mutating func frequentEvent(in packet: [UInt8]) throws(DecodingFailure) -> [ReplicationEvent] {
+        try frequent.read(packet, into: &lastEvent[0], exact: keepsAllBytes)
+        return lastEvent
+    }
+
+    /// Decodes a packet into ``frequent``. Returns false if its header does not show that it belongs there.
+    @usableFromInline
+    mutating func decodeInPlace(_ bytes: RawSpan) throws(DecodingFailure) -> Bool {
+        guard headers.recognise(bytes, as: &frequent.packet) else { return false }
+        try frequent.decode(bytes)
+        return true
+    }
+
+    /// Returns the events of a packet that ``forEach(in:_:)`` cannot read in place.
+    mutating func events(keepingAllBytesOf packet: RawSpan) throws(DecodingFailure) -> [ReplicationEvent] {
+        let former = exchange(&keepsAllBytes, with: true)
+        defer { keepsAllBytes = former }
+        return try events(ofWhole: packet)
+    }
+
+    @inline(never)
+    private mutating func events(ofWhole bytes: RawSpan) throws(DecodingFailure) -> [ReplicationEvent] {
         var framing = release?.framing ?? .v2_3
         if release == nil, case .packet(let detected) = Framing.detect(datagram: bytes) { framing = detected }
         let header: PacketHeader
@@ -113,8 +145,7 @@ public struct ReplicationConsumer: Sendable {
     private mutating func single(_ change: consuming ReplicationChange, from origin: ReplicationOrigin)
         -> [ReplicationEvent]
     {
-        let event = ReplicationEvent(change, from: origin)
-        if lastEvent.isEmpty { lastEvent = [event] } else { lastEvent[0] = event }
+        lastEvent[0] = ReplicationEvent(change, from: origin)
         return lastEvent
     }
 

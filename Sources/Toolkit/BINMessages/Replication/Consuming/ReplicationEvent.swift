@@ -59,10 +59,10 @@ public enum ReplicationChange: Hashable, Sendable {
     case contactSyncEnded(ContactSyncSummary)
     /// Profile counts of the sender. Each replaces the sender's previous count for the same profile and value. In 2.2,
     /// an empty list is a keepalive.
-    case profileCounts([ProfileCount])
+    case profileCounts(ReceivedCounts<ProfileCount>)
     /// Pipe counts of the sender. Each replaces the sender's previous count for the same pipe. In 2.2, an empty list is
     /// a keepalive.
-    case pipeCounts([PipeCount])
+    case pipeCounts(ReceivedCounts<PipeCount>)
     /// Pipe counts of another cluster, each summed over all nodes of that cluster.
     case bridgeAggregate(BridgeAggregate)
     /// Any other packet, such as one about dialogs. Its body was not read.

@@ -40,10 +40,9 @@ package struct ChunkContents: ~Copyable, Sendable {
     package mutating func content(of contact: borrowing Contact) throws(ProductionFailure) -> [UInt8] {
         guard let contactLayout else { throw .notInRelease("contact sync", release) }
         contactChunk.kind = 1
-        var texts = contact.texts
-        contactChunk.contact.record = try ContactRecord(
-            contact, in: contactLayout, release, matching: .uriAndCallID, &texts)
-        return try ChunkContents.encode(&contactChunk, from: texts, in: contactLayout, with: &writer)
+        try contactChunk.contact.record.fill(contact, in: contactLayout, release)
+        contactChunk.contact.record.match = try ContactMatch(.uriAndCallID, in: contactLayout, release, &arena)
+        return try ChunkContents.encode(&contactChunk, from: contact.texts, in: contactLayout, with: &writer)
     }
 
     /// Returns the chunk content for a dialog. The texts of `dialog` refer to the bytes in `texts`.

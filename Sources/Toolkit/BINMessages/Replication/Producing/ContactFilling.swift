@@ -29,59 +29,58 @@ extension AoRInsert {
 }
 
 extension ContactRecord {
-    /// Creates the record of a contact for a receiver. Throws if the receiver would refuse or misinterpret it.
-    /// - Parameter texts: the texts of the contact. The names of URI parameters to match are added to them.
-    init(
-        _ contact: borrowing Contact, in layout: ContactLayout, _ release: Release, matching: ContactMatching,
-        _ texts: inout TextArena
-    ) throws(ProductionFailure) {
+    /// Becomes the record of a contact for a receiver. Throws if the receiver would refuse or misinterpret it.
+    @inline(always)
+    mutating func fill(_ contact: borrowing Contact, in layout: ContactLayout, _ release: Release)
+        throws(ProductionFailure)
+    {
         try contact.check(in: layout, release)
         self = contact.record
-        if contact.id == nil { contactID = contact.sentID.value }
+        contactID = contact.sentIDValue
         flags = contact.flags.intersection(.known(in: layout, release)).rawValue
-        match = try ContactMatch(matching, in: layout, release, &texts)
     }
 }
 
 extension Contact {
     /// Throws an error if a receiver would refuse or misinterpret the contact.
+    @inline(always)
     fileprivate borrowing func check(in layout: ContactLayout, _ release: Release) throws(ProductionFailure) {
         guard !record.domain.isEmpty else { throw .empty(field: "domain") }
         guard !record.aor.isEmpty else { throw .empty(field: "aor") }
         guard !record.contact.isEmpty else { throw .empty(field: "contact") }
         guard q >= -1, q <= 1000 else { throw .outOfRange(field: "q", value: Int64(q)) }
         if layout.hasFlagNames {
-            guard !hasBadFlagName else { throw .badFlagName(texts[record.branchFlagNames]) }
+            guard !traits.hasBadFlagName else { throw .badFlagName(texts[record.branchFlagNames]) }
             guard record.branchFlags == 0 || !record.branchFlagNames.isEmpty else { throw .branchFlagsWithoutNames }
         } else {
             guard record.branchFlags != 0 || record.branchFlagNames.isEmpty else { throw .branchFlagsWithoutBits }
         }
         guard !record.socket.isEmpty || release >= Release(2, 2, 3) else { throw .socketRequired(release) }
-        try checkTexts()
+        if !traits.isPlain || storage.texts.count > 65535 { try checkTexts() }
+        if !record.keyValues.isEmpty, !traits.hasSimpleKeyValues { try checkKeyValues() }
     }
 
+    @inline(never)
     private borrowing func checkTexts() throws(ProductionFailure) {
-        if !isPlain || texts.count > 65535 {
-            var record = record
-            var strings: [(field: String, text: String)] = []
-            record.forEachText { name, text in strings.append((name.description, texts[text])) }
-            try TextArena.check(strings)
-        }
-        if hasUnreadableKeyValues || !KeyValues.isSingleString(record.keyValues, in: texts.span) {
-            try checkKeyValues()
-        }
+        var record = record
+        var strings: [(field: String, text: String)] = []
+        record.forEachText { name, text in strings.append((name.description, texts[text])) }
+        try TextArena.check(strings)
     }
 
     @inline(never)
     private borrowing func checkKeyValues() throws(ProductionFailure) {
+        guard hasUnreadableKeyValues || !hasSingleString else { return }
         // Key/values escape zero bytes.
         guard !keyValues.hasZeroByte else { throw .zeroByte(field: "kv") }
+        let texts = texts
         try KeyValues.checkHarm(texts.bytes(of: record.keyValues))
     }
 }
 
 extension ContactMatch {
     /// Creates the match block. Its length fields contain zero bytes, so check `arena` for zero bytes before this call.
+    @inline(always)
     init(
         _ matching: ContactMatching, in layout: ContactLayout, _ release: Release, _ arena: inout TextArena
     ) throws(ProductionFailure) {
@@ -91,13 +90,19 @@ extension ContactMatch {
         case .uri: mode = 0
         case .uriAndCallID: mode = 1
         case .parameters(let names):
-            guard layout.hasMatch else { throw .matchingNotInRelease(release) }
-            guard names.count <= Int(ContactMatch.parameterLimit) else {
-                throw .outOfRange(field: "matchCount", value: Int64(names.count))
-            }
-            try TextArena.check(names.map { ("matchParams", $0) })
             mode = 2
-            parameters = arena.addList(names.map(\.utf8))
+            parameters = try Self.add(names, to: &arena, in: layout, release)
         }
+    }
+
+    private static func add(_ names: [String], to arena: inout TextArena, in layout: ContactLayout, _ release: Release)
+        throws(ProductionFailure) -> TextList
+    {
+        guard layout.hasMatch else { throw .matchingNotInRelease(release) }
+        guard names.count <= Int(parameterLimit) else {
+            throw .outOfRange(field: "matchCount", value: Int64(names.count))
+        }
+        try TextArena.check(names.map { ("matchParams", $0) })
+        return arena.addList(names.map(\.utf8))
     }
 }

@@ -9,9 +9,10 @@ struct CounterRun<M: Message> {
     private let chunkSize: Int
     /// Whether to send a packet even if there are no records. True for 2.2, where an empty packet is a keepalive.
     private let sendsEmpty: Bool
-    private var kind = RoutingKind.none
+    private var trailerSize = 0
     private var isOpen = false
-    private var recordsInPacket = 0
+    /// The offset of the first record in each packet.
+    private var firstRecord = 0
     private var packets = 0
 
     init(_ empty: M, in layout: M.Layout, routing: Routing, chunkSize: Int, sendsEmpty: Bool) {
@@ -22,28 +23,30 @@ struct CounterRun<M: Message> {
         self.sendsEmpty = sendsEmpty
     }
 
-    /// Adds a record whose texts are in `arena`. If the packet then exceeds ``chunkSize``, passes it to `body`.
-    mutating func add<Record: FieldGroup>(
-        _ record: inout Record, _ arena: borrowing TextArena, with writer: inout PacketWriter, _ body: (RawSpan) -> Void
-    ) throws(ProductionFailure) where Record.Layout == M.Layout {
-        do throws(WireError) {
-            try open(with: &writer)
-            let start = writer.offset
-            if try !append(&record, arena, with: &writer) {
-                guard recordsInPacket > 0 else { throw WireError(.packetFull, at: start) }
-                writer.rewind(to: start)
-                try close(with: &writer, body)
-                try open(with: &writer)
-                guard try append(&record, arena, with: &writer) else { throw WireError(.packetFull, at: writer.offset) }
+    /// Adds counts, and passes each full packet to `body`.
+    /// - Parameter isSent: returns whether the broadcast contains a count for which ``SentCount/isAlwaysSent`` is false.
+    @inline(always)
+    mutating func add<Count: SentCount>(
+        _ counts: [Count], removesSuffix: Bool, with writer: inout PacketWriter, _ body: (RawSpan) -> Void,
+        isSent: (Count) -> Bool = { _ in true }
+    ) throws(ProductionFailure) where Count._Record.Layout == M.Layout {
+        var next = 0
+        while next < counts.count {
+            guard counts[next].isAlwaysSent || isSent(counts[next]) else {
+                next += 1
+                continue
             }
-            recordsInPacket += 1
-            if writer.offset > chunkSize { try close(with: &writer, body) }
-        } catch {
-            throw ProductionFailure(error, maximum: writer.maximumLength)
+            do throws(WireError) { if !isOpen { try open(with: &writer) } } catch {
+                throw ProductionFailure(error, maximum: writer.maximumLength)
+            }
+            let appended = appendUsual(counts, from: next, with: &writer)
+            if appended == 0 { try append(counts[next], removesSuffix: removesSuffix, with: &writer, body) }
+            next += max(1, appended)
+            if writer.offset > chunkSize { try end(with: &writer, body) }
         }
     }
 
-    /// Ends the broadcast: passes the last packet to `body`.
+    /// Passes the open packet to `body`. Call this also at the end of the broadcast.
     mutating func end(with writer: inout PacketWriter, _ body: (RawSpan) -> Void) throws(ProductionFailure) {
         do throws(WireError) {
             if !isOpen, packets == 0, sendsEmpty { try open(with: &writer) }
@@ -53,79 +56,62 @@ struct CounterRun<M: Message> {
         }
     }
 
+    /// Appends counts until one needs checks or a decision, or the packet is full. Returns their number.
+    ///
+    /// The loop calls nothing that could free the counts, so the compiler counts no references to their strings.
+    @inline(never)
+    private func appendUsual<Count: SentCount>(
+        _ counts: [Count], from first: Int, with outer: inout PacketWriter
+    ) -> Int where Count._Record.Layout == M.Layout {
+        let (layout, trailerSize, chunkSize) = (layout, trailerSize, chunkSize)
+        var writer = outer.cursor
+        var next = first
+        repeat {
+            var record = counts[next].record
+            var encoder = CountEncoder(writer: writer)
+            guard counts[next].hasValidNumbers, (try? record.fields(&encoder, in: layout)) != nil,
+                encoder.writer.room >= trailerSize, Count.fill(record, from: counts, at: next, with: encoder.writer)
+            else { break }
+            writer = encoder.writer
+            next &+= 1
+        } while next < counts.count && writer.offset <= chunkSize && counts[next].isAlwaysSent
+        outer.cursor = writer
+        return next - first
+    }
+
+    /// Appends any count. If it does not fit, passes the packet so far to `body`.
+    @inline(never)
+    private mutating func append<Count: SentCount>(
+        _ count: Count, removesSuffix: Bool, with writer: inout PacketWriter, _ body: (RawSpan) -> Void
+    ) throws(ProductionFailure) where Count._Record.Layout == M.Layout {
+        var texts: [UInt8] = []
+        var record = try count.checked(removingSuffix: removesSuffix)._record(appendingTo: &texts)
+        do throws(WireError) {
+            while true {
+                if !isOpen { try open(with: &writer) }
+                let start = writer.offset
+                let fits = (try? record.encodeBody(from: unsafe texts.span.bytes, in: layout, into: &writer)) != nil
+                if fits, writer.room >= trailerSize { return }
+                guard start > firstRecord else { throw WireError(.packetFull, at: start) }
+                writer.rewind(to: start)
+                try close(with: &writer, body)
+            }
+        } catch {
+            throw ProductionFailure(error, maximum: writer.maximumLength)
+        }
+    }
+
     private mutating func open(with writer: inout PacketWriter) throws(WireError) {
-        guard !isOpen else { return }
-        kind = try ReplicationProducer.begin(M.self, in: layout, with: &writer)
+        trailerSize = try ReplicationProducer.begin(M.self, in: layout, with: &writer) == .trailer ? routing.size : 0
         try empty.encode(from: TextArena(), in: layout, into: &writer)
         isOpen = true
-        recordsInPacket = 0
+        firstRecord = writer.offset
     }
 
     private mutating func close(with writer: inout PacketWriter, _ body: (RawSpan) -> Void) throws(WireError) {
-        try writer.finish(routing: kind == .trailer ? routing : nil)
+        try writer.finish(routing: trailerSize > 0 ? routing : nil)
         isOpen = false
         packets += 1
         body(writer.bytes)
-    }
-
-    /// Appends a record. Returns false if the record and the trailer do not fit into the packet.
-    private func append<Record: FieldGroup>(
-        _ record: inout Record, _ arena: borrowing TextArena, with writer: inout PacketWriter
-    ) throws(WireError) -> Bool where Record.Layout == M.Layout {
-        do throws(WireError) {
-            try record.encode(from: arena, in: layout, into: &writer)
-        } catch  where error.code == .packetFull {
-            return false
-        }
-        return writer.offset + (kind == .trailer ? routing.size : 0) <= writer.maximumLength
-    }
-}
-
-extension CounterRun where M.Layout == PipeLayout {
-    /// Adds all pipes, and passes the packets of the broadcast to `body`.
-    mutating func addAll(
-        _ pipes: [PipeCount], _ arena: inout TextArena, with writer: inout PacketWriter, _ body: (RawSpan) -> Void
-    ) throws(ProductionFailure) {
-        for pipe in pipes {
-            arena.clear()
-            var record = try PipeEntry(pipe, &arena)
-            try add(&record, arena, with: &writer, body)
-        }
-        try end(with: &writer, body)
-    }
-}
-
-extension ProfileCounter {
-    init(_ count: ProfileCount, _ arena: inout TextArena) throws(ProductionFailure) {
-        self.init()
-        let name = count.profile.withoutReplicationSuffix
-        guard !name.isEmpty else { throw .empty(field: "profileName") }
-        profile = arena.add(name)
-        if let value = count.value {
-            // An empty value crashes servers (DL-36).
-            guard !value.isEmpty else { throw .empty(field: "value") }
-            hasValue = 1
-            self.value = arena.add(value)
-        }
-        if !arena.isClean {
-            try TextArena.check([("profileName", count.profile), ("value", count.value ?? "")])
-        }
-        counter = count.count
-    }
-}
-
-extension PipeEntry {
-    init(_ count: PipeCount, _ arena: inout TextArena) throws(ProductionFailure) {
-        self.init()
-        guard !count.name.isEmpty else { throw .empty(field: "pipeName") }
-        guard (0...3).contains(count.flags.rawValue) else {
-            throw .outOfRange(field: "flags", value: Int64(count.flags.rawValue))
-        }
-        name = arena.add(count.name)
-        if !arena.isClean { try TextArena.check([("pipeName", count.name)]) }
-        flags = count.flags.rawValue
-        algorithm = count.algorithm.rawValue
-        limit = count.limit
-        counter = count.count
     }
 }

@@ -13,56 +13,73 @@ extension ReplicationProducer {
     /// Returns the packet for a newly registered contact.
     public mutating func insert(_ contact: Contact) throws(ProductionFailure) -> [UInt8] {
         try writeInsert(contact)
-        return copyPacket()
+        return takePacket()
     }
 
     /// Returns the packet for a refreshed or changed contact. Receivers ignore the packet if its CSeq number is lower
     /// than the stored one (UL-34).
     public mutating func update(_ contact: Contact) throws(ProductionFailure) -> [UInt8] {
         try writeUpdate(contact)
-        return copyPacket()
+        return takePacket()
     }
 
     /// Returns the packet for a deleted contact. Servers do not announce contacts that expire (UL-22).
     public mutating func delete(_ key: ContactKey) throws(ProductionFailure) -> [UInt8] {
         try writeDelete(key)
-        return copyPacket()
+        return takePacket()
     }
 
     /// Returns the packet for a new AoR. Send it before the insert of its first contact (UL-21).
     public mutating func insert(_ record: AoRRecord) throws(ProductionFailure) -> [UInt8] {
         try writeInsert(record)
-        return copyPacket()
+        return takePacket()
     }
 
     /// Returns the packet for a deleted AoR. Before it, send the packets that delete its contacts (UL-21).
     public mutating func delete(_ aor: AddressOfRecord) throws(ProductionFailure) -> [UInt8] {
         try writeDelete(aor)
-        return copyPacket()
+        return takePacket()
     }
 
     // MARK: Packets without a new array
 
     /// Like ``insert(_:)-(Contact)``, but leaves the result in ``packet`` instead of returning a new array.
     public mutating func writeInsert(_ contact: borrowing Contact) throws(ProductionFailure) {
-        writer.forget()
-        let layout = try contactLayout
-        var message = ContactInsert()
-        var texts = contact.texts
-        message.record = try ContactRecord(contact, in: layout, release, matching: contact.matching, &texts)
-        message.record.serverID = routing.source
-        try ReplicationProducer.write(&message, in: layout, from: texts, routing: routing, with: &writer)
+        try write(contact, as: ContactInsert.self)
     }
 
     /// Like ``update(_:)``, but leaves the result in ``packet`` instead of returning a new array.
     public mutating func writeUpdate(_ contact: borrowing Contact) throws(ProductionFailure) {
+        try write(contact, as: ContactUpdate.self)
+    }
+
+    @inline(always)
+    private mutating func write<M: ContactMessage>(_ contact: borrowing Contact, as _: M.Type) throws(ProductionFailure)
+    {
         writer.forget()
         let layout = try contactLayout
-        var message = ContactUpdate()
-        var texts = contact.texts
-        message.record = try ContactRecord(contact, in: layout, release, matching: contact.matching, &texts)
+        var message = M()
+        try message.record.fill(contact, in: layout, release)
         message.record.serverID = routing.source
-        try ReplicationProducer.write(&message, in: layout, from: texts, routing: routing, with: &writer)
+        // Only the names of URI parameters are texts that the contact's buffer lacks.
+        let matching = contact.matching
+        let addsTexts = if case .parameters = matching { true } else { false }
+        if addsTexts { arena = contact.texts }
+        message.record.match = try ContactMatch(matching, in: layout, release, &arena)
+        if addsTexts {
+            try Self.write(contact: &message, in: layout, from: arena, routing: routing, with: &writer)
+        } else {
+            try Self.write(contact: &message, in: layout, from: contact.storage.texts, routing: routing, with: &writer)
+        }
+    }
+
+    /// Keeps the encoder of a message in one function.
+    @inline(never)
+    private static func write<M: ContactMessage>(
+        contact message: inout M, in layout: ContactLayout, from texts: borrowing TextArena, routing: Routing,
+        with writer: inout PacketWriter
+    ) throws(ProductionFailure) {
+        try write(&message, in: layout, from: texts.spanWithRoom, routing: routing, with: &writer)
     }
 
     /// Like ``delete(_:)-(ContactKey)``, but leaves the result in ``packet`` instead of returning a new array.

@@ -9,9 +9,13 @@ extension ReplicationProducer {
     /// If `counts` is empty, only 2.2 gets a packet, as a keepalive (DL-31).
     /// - Throws: ``ProductionFailure``; ``ProductionFailure/notInRelease(_:_:)`` for 2.1.
     public mutating func profileCounts(_ counts: [ProfileCount]) throws(ProductionFailure) -> [[UInt8]] {
-        var packets: [[UInt8]] = []
-        try profileCounts(counts) { packets.append($0.array) }
-        return packets
+        try collect { producer, body throws(ProductionFailure) in try producer.profileCounts(counts, body) }
+    }
+
+    /// Like the function for an array, for counts that were received.
+    @_disfavoredOverload
+    public mutating func profileCounts(_ counts: ReceivedCounts<ProfileCount>) throws(ProductionFailure) -> [[UInt8]] {
+        try profileCounts(Array(counts))
     }
 
     /// Like ``profileCounts(_:)``, but passes each packet to `body`. If an error occurs, `body` may already have
@@ -24,11 +28,7 @@ extension ReplicationProducer {
         empty.serverID = routing.source
         var run = CounterRun(
             empty, in: layout, routing: routing, chunkSize: profileChunkSize, sendsEmpty: layout.hasServerID)
-        for count in counts {
-            arena.clear()
-            var record = try ProfileCounter(count, &arena)
-            try run.add(&record, arena, with: &writer, body)
-        }
+        try run.add(counts, removesSuffix: true, with: &writer, body)
         try run.end(with: &writer, body)
     }
 
@@ -49,23 +49,47 @@ extension ReplicationProducer {
     /// three times in a row (RL-8). If no pipe is left, only 2.2 gets a packet, as a keepalive (RL-10).
     /// - Throws: ``ProductionFailure``; ``ProductionFailure/notInRelease(_:_:)`` for 2.1.
     public mutating func pipeCounts(_ pipes: [PipeCount]) throws(ProductionFailure) -> [[UInt8]] {
-        var packets: [[UInt8]] = []
-        try pipeCounts(pipes) { packets.append($0.array) }
-        return packets
+        try collect { producer, body throws(ProductionFailure) in try producer.pipeCounts(pipes, body) }
+    }
+
+    /// Like the function for an array, for pipes that were received.
+    @_disfavoredOverload
+    public mutating func pipeCounts(_ pipes: ReceivedCounts<PipeCount>) throws(ProductionFailure) -> [[UInt8]] {
+        try pipeCounts(Array(pipes))
     }
 
     /// Like ``pipeCounts(_:)``, but passes each packet to `body`. If an error occurs, `body` may already have received
     /// some packets.
     public mutating func pipeCounts(_ pipes: [PipeCount], _ body: (RawSpan) -> Void) throws(ProductionFailure) {
         guard let layout = layouts.pipe else { throw .notInRelease("rate-limit pipes", release) }
-        var sent = pipes.filter { layout.hasFlags ? $0.flags.contains(.bin) : !$0.flags.contains(.cachedb) }
-        for index in sent.indices where layout.hasFlags { sent[index].name = sent[index].name.withoutReplicationSuffix }
-        if release >= Release(3, 6, 0) { sent = pipeZeros.run(over: sent) }
         var empty = PipeCounters()
         empty.serverID = routing.source
         var run = CounterRun(
             empty, in: layout, routing: routing, chunkSize: pipeChunkSize, sendsEmpty: layout.hasServerID)
-        try run.addAll(sent, &arena, with: &writer, body)
+        let (hasFlags, leavesOutZeros) = (layout.hasFlags, release >= Release(3, 6, 0))
+        pipeZeros.begin()
+        try run.add(pipes, removesSuffix: hasFlags, with: &writer, body) { pipe in
+            guard hasFlags ? pipe.flags.contains(.bin) : !pipe.flags.contains(.cachedb) else { return false }
+            return pipe.count != 0 || !leavesOutZeros || pipeZeros.admitsZero(of: pipe.name.withoutReplicationSuffix)
+        }
+        try run.end(with: &writer, body)
+        pipeZeros.end()
+    }
+
+    /// Returns the packets that `write` passes on.
+    @inline(always)
+    private mutating func collect(_ write: (inout Self, (RawSpan) -> Void) throws(ProductionFailure) -> Void)
+        throws(ProductionFailure) -> [[UInt8]]
+    {
+        var packets = exchange(&lastBroadcast, with: [])
+        var count = 0
+        try write(&self) { packet in
+            if count < packets.count { packets[count].assign(packet) } else { packets.append(packet.array) }
+            count += 1
+        }
+        if count < packets.count { packets.removeLast(packets.count - count) }
+        lastBroadcast = packets
+        return packets
     }
 
     // MARK: Bridges
@@ -81,12 +105,18 @@ extension ReplicationProducer {
         let layout = try aggregateLayout
         let bridge = Routing(bridgeFrom: routing.cluster, to: destinationCluster, source: routing.source)
         guard destinationCluster > 0 else { throw .badRouting(bridge) }
-        let sent = bridgeZeros.run(over: pipes.filter { $0.flags.contains(.bin) && $0.algorithm == .tailDrop })
         var empty = PipeAggregateEdge()
         empty.content.sourceCluster = routing.cluster
         var run = CounterRun(empty, in: layout, routing: bridge, chunkSize: pipeChunkSize, sendsEmpty: false)
         var packets: [[UInt8]] = []
-        try run.addAll(sent, &arena, with: &writer) { packets.append($0.array) }
+        bridgeZeros.begin()
+        let sent = pipes.filter {
+            $0.flags.contains(.bin) && $0.algorithm == .tailDrop
+                && ($0.count != 0 || bridgeZeros.admitsZero(of: $0.name))
+        }
+        try run.add(sent, removesSuffix: false, with: &writer, { packets.append($0.array) })
+        try run.end(with: &writer) { packets.append($0.array) }
+        bridgeZeros.end()
         return packets
     }
 
@@ -97,7 +127,8 @@ extension ReplicationProducer {
         empty.content.sourceCluster = aggregate.sourceCluster
         var run = CounterRun(empty, in: layout, routing: routing, chunkSize: pipeChunkSize, sendsEmpty: false)
         var packets: [[UInt8]] = []
-        try run.addAll(aggregate.pipes, &arena, with: &writer) { packets.append($0.array) }
+        try run.add(aggregate.pipes, removesSuffix: false, with: &writer, { packets.append($0.array) })
+        try run.end(with: &writer) { packets.append($0.array) }
         return packets
     }
 

@@ -5,10 +5,7 @@ public import BINWire
 /// ```swift
 /// var producer = try ReplicationProducer(
 ///     for: Release(3, 4, 18), routing: Routing(cluster: 1, source: 7, destination: 2))
-/// try await client.send(producer.insert(contact))        // returns a new array
-///
-/// try producer.writeInsert(contact)                      // or without an allocation per packet
-/// try client.offer(producer.packet)
+/// try await connection.send(producer.insert(contact))
 /// ```
 ///
 /// Values that do not fit into the largest packet of the release are refused, never shortened. OpenSIPS servers accept
@@ -27,6 +24,9 @@ public struct ReplicationProducer: ~Copyable, Sendable {
     let layouts: ReplicationLayouts
     var writer: PacketWriter
     var arena = TextArena()
+    /// The arrays that were returned last. The next packets take their memory, unless the caller has kept them.
+    var lastPacket: [UInt8] = []
+    var lastBroadcast: [[UInt8]] = []
     var pipeZeros = ZeroSuppression()
     var bridgeZeros = ZeroSuppression()
 
@@ -72,8 +72,20 @@ public struct ReplicationProducer: ~Copyable, Sendable {
 
     public func copyPacket() -> [UInt8] { writer.copyBytes() }
 
+    /// Returns ``packet`` as an array.
+    @inline(always)
+    mutating func takePacket() -> [UInt8] {
+        Self.copy(from: writer, to: &lastPacket)
+        return lastPacket
+    }
+
+    @inline(always)
+    private static func copy(from writer: borrowing PacketWriter, to array: inout [UInt8]) {
+        array.assign(writer.bytes)
+    }
+
     /// Begins a packet. Returns which part of the packet names the nodes.
-    @inline(__always)
+    @inline(always)
     static func begin<M: Message>(
         _ message: M.Type, in layout: M.Layout, with writer: inout PacketWriter
     ) throws(WireError) -> RoutingKind {
@@ -81,8 +93,7 @@ public struct ReplicationProducer: ~Copyable, Sendable {
             throw WireError(.valueOutOfRange, at: 0)
         }
         let name = identity.capability
-        unsafe try writer.begin(
-            capability: name.utf8.span.bytes, type: type, version: identity.version ?? 0, framing: layout.framing)
+        try writer.begin(capability: name, type: type, version: identity.version ?? 0, framing: layout.framing)
         return identity.routing
     }
 
@@ -92,9 +103,16 @@ public struct ReplicationProducer: ~Copyable, Sendable {
         _ message: inout M, in layout: M.Layout, from arena: borrowing TextArena, routing: Routing,
         with writer: inout PacketWriter
     ) throws(ProductionFailure) {
+        try write(&message, in: layout, from: arena.span, routing: routing, with: &writer)
+    }
+
+    @inline(always)
+    static func write<M: Message>(
+        _ message: inout M, in layout: M.Layout, from texts: RawSpan, routing: Routing, with writer: inout PacketWriter
+    ) throws(ProductionFailure) {
         do throws(WireError) {
             let kind = try begin(M.self, in: layout, with: &writer)
-            try message.encode(from: arena, in: layout, into: &writer)
+            try message.encodeBody(from: texts, in: layout, into: &writer)
             try writer.finish(routing: kind == .trailer ? routing : nil)
         } catch {
             throw ProductionFailure(error, maximum: writer.maximumLength)

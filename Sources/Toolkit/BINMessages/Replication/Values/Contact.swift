@@ -5,22 +5,65 @@ public import BINWire
 /// In a received contact, fields that the sender's release lacks have their defaults. In a sent contact, fields that
 /// the receiver's release lacks are left out, unless their documentation says otherwise.
 ///
-/// One buffer holds the whole contact. Reading a text makes a string, so keep a string that you need often.
+/// One buffer holds all texts. Reading a text makes a string, so keep a string that you need often.
 public struct Contact: Sendable {
+    /// The fields. Copies of a contact share them until one is changed, because moving 200 bytes costs as much as decoding them.
+    ///
+    /// Only the sole owner changes them, and never in overlapping accesses, so Swift need not check either.
+    @usableFromInline @safe
+    final class Storage: @unchecked Sendable {
+        @usableFromInline @safe @exclusivity(unchecked) var record = ContactRecord()
+        @safe @exclusivity(unchecked) var texts: TextArena
+        @safe @exclusivity(unchecked) var traits = Traits()
+
+        init(_ texts: consuming TextArena) { self.texts = texts }
+    }
+
+    struct Traits {
+        /// Whether all texts are known to have only ASCII characters other than NUL.
+        var isPlain = true
+        var hasID = false
+        /// Whether a name in ``branchFlags`` is empty or has a space. All names then count as one, which producers refuse.
+        var hasBadFlagName = false
+        var hasUnreadableKeyValues = false
+        /// Whether the key/values are known to be harmless.
+        var hasSimpleKeyValues = false
+        var lifetime: UInt32 = 0
+        /// The value of ``ContactID/init(of:in:)``; 0 if it is not computed yet. Computing it costs as much as a packet.
+        var derivedID: UInt64 = 0
+        var matching = ContactMatching.receiverDefault
+    }
+
+    @usableFromInline var storage: Storage
+
     /// The numbers, and the positions of the texts in ``texts``. The node id and the match block are empty.
-    @usableFromInline
-    package internal(set) var record = ContactRecord()
-    package private(set) var texts: TextArena
-    /// Whether all texts are known to have only ASCII characters other than NUL.
-    private(set) var isPlain = true
-    private var hasID = false
-    /// Whether a name in ``branchFlags`` is empty or has a space. All names then count as one, which producers refuse.
-    private(set) var hasBadFlagName = false
+    @inlinable
+    package var record: ContactRecord {
+        _read { yield storage.record }
+        _modify {
+            own()
+            yield &storage.record
+        }
+    }
+    package var texts: TextArena { storage.texts }
+    private(set) var traits: Traits {
+        @inline(always) _read { yield storage.traits }
+        @inline(always) _modify {
+            own()
+            yield &storage.traits
+        }
+    }
     /// Whether ``keyValues`` came as a text that cannot be read completely, and that is kept unchanged.
-    package private(set) var hasUnreadableKeyValues = false
+    package var hasUnreadableKeyValues: Bool { traits.hasUnreadableKeyValues }
     /// The seconds for which the contact lasts from each time that it is published; 0 if ``expires`` is fixed.
-    package var lifetime: UInt32 = 0
-    public var matching: ContactMatching = .receiverDefault
+    package var lifetime: UInt32 {
+        get { traits.lifetime }
+        set { traits.lifetime = newValue }
+    }
+    public var matching: ContactMatching {
+        get { traits.matching }
+        set { traits.matching = newValue }
+    }
 
     /// The value of ``expires`` for a contact that never expires.
     public static let permanent: UInt64 = 0
@@ -33,29 +76,73 @@ public struct Contact: Sendable {
     // ones are inlined, and call functions that borrow them.
     @usableFromInline
     init(borrowing aor: borrowing AddressOfRecord, _ uri: borrowing String, _ expires: UInt64) {
-        texts = TextArena(capacity: 256)
-        record.expires = expires
-        record.domain = add(aor.domain)
-        record.aor = add(aor.name)
-        record.contact = add(uri)
-        record.userAgent = add("n/a")
+        storage = Storage(TextArena(capacity: 256))
+        storage.record.expires = expires
+        storage.record.domain = append(aor.domain)
+        storage.record.aor = append(aor.name)
+        storage.record.contact = append(uri)
+        storage.record.userAgent = append("n/a")
+        storage.traits.derivedID = derivedID.value
     }
 
     /// Creates a contact from a record without node id and match block.
     /// - Parameter isPlain: whether all texts are known to have only ASCII characters other than NUL.
-    @inline(__always)
     package init(
         _ record: ContactRecord, _ texts: consuming TextArena, hasID: Bool, isPlain: Bool,
         matching: ContactMatching = .receiverDefault
     ) {
-        let isNormal =
-            KeyValues.isNormal(texts.bytes(of: record.keyValues)) && texts.bytes(of: record.branchFlagNames).isWordList
-        (self.record, self.texts) = (record, texts)
-        (self.isPlain, self.hasID, self.matching) = (isPlain, hasID, matching)
-        if !isNormal { self = normalized() }
+        storage = Storage(texts)
+        storage.record = record
+        storage.traits = Traits(isPlain: isPlain, hasID: hasID, matching: matching)
+        normalize()
     }
 
-    /// Returns the contact with its key/values and flag names in their usual form, so that equal contacts compare as equal.
+    /// Creates a contact without fields, for ``assign(_:hasID:keeping:from:)``.
+    init() { storage = Storage(TextArena()) }
+
+    /// Replaces all fields by those of a decoded record. That allocates nothing if no other contact shares them.
+    /// - Parameter part: the bytes of the packet from `start` on. The contact shares their memory.
+    /// - Returns: whether all texts have only ASCII characters other than NUL.
+    @inline(always)
+    mutating func assign(_ decoded: borrowing ContactRecord, hasID: Bool, keeping part: [UInt8], from start: Int)
+        -> Bool
+    {
+        if !isKnownUniquelyReferenced(&storage) { storage = Storage(TextArena()) }
+        let (fields, bytes) = unsafe (storage, part.span.bytes)
+        fields.record = copy decoded
+        fields.record.serverID = 0
+        fields.record.match = ContactMatch()
+        fields.record.contactID = hasID ? ContactID(fields.record.contactID).value : 0
+        if start != 0 {
+            fields.record.forEachText { _, text in text.offset = text.isEmpty ? 0 : text.offset - UInt32(start) }
+        }
+        var scan = PlainScan()
+        fields.record.forEachText { _, text in unsafe bytes.scan(text, into: &scan) }
+        fields.texts = TextArena(part)
+        fields.traits = Traits(isPlain: scan.isPlain, hasID: hasID)
+        return scan.isPlain
+    }
+
+    /// Gives the key/values and the flag names their usual form, so that equal contacts compare as equal.
+    @inline(always)
+    mutating func normalize() {
+        if !storage.texts.hasNormal(keyValues: record.keyValues, flagNames: record.branchFlagNames) {
+            self = normalized()
+        }
+    }
+
+    /// Makes this contact the only owner of its fields.
+    @inlinable
+    mutating func own() { if !isKnownUniquelyReferenced(&storage) { storage = copyStorage() } }
+
+    @usableFromInline
+    func copyStorage() -> Storage {
+        let copy = Storage(storage.texts)
+        copy.record = storage.record
+        copy.traits = storage.traits
+        return copy
+    }
+
     @inline(never)
     private func normalized() -> Contact {
         var contact = self
@@ -68,26 +155,36 @@ public struct Contact: Sendable {
         set {
             record.domain = add(newValue.domain)
             record.aor = add(newValue.name)
+            traits.derivedID = 0
         }
     }
     /// The contact URI without brackets and header parameters. Never empty.
-    @inlinable
     public var uri: String {
-        get { string(record.contact) }
-        set { record.contact = add(newValue) }
+        @inlinable get { string(record.contact) }
+        set {
+            record.contact = add(newValue)
+            traits.derivedID = 0
+        }
     }
     /// The id of the contact in the whole cluster. Received inserts have it since 2.4.2, updates since 2.4.3. If it is
     /// nil, a producer sends the id from ``ContactID/init(of:in:)``.
     public var id: ContactID? {
-        get { hasID ? ContactID(record.contactID) : nil }
+        get { traits.hasID ? ContactID(record.contactID) : nil }
         set {
-            hasID = newValue != nil
+            traits.hasID = newValue != nil
             record.contactID = newValue?.value ?? 0
         }
     }
     /// The id that a producer sends: ``id`` or, if it is nil, that of ``ContactID/init(of:in:)``.
-    package var sentID: ContactID {
-        id ?? ContactID(of: texts.bytes(of: record.contact), in: texts.bytes(of: record.aor))
+    package var sentID: ContactID { ContactID(sentIDValue) }
+    var sentIDValue: UInt64 {
+        @inline(always) get {
+            traits.hasID ? record.contactID : traits.derivedID != 0 ? traits.derivedID : derivedID.value
+        }
+    }
+    private var derivedID: ContactID {
+        let texts = texts
+        return ContactID(of: texts.bytes(of: record.contact), in: texts.bytes(of: record.aor))
     }
     @inlinable
     public var callID: String {
@@ -127,8 +224,11 @@ public struct Contact: Sendable {
     /// The Unix time of the expiry in seconds, or ``permanent``. 10 marks a deleted contact that is still in the
     /// database (UL-20).
     public var expires: UInt64 {
-        get { record.expires }
-        set { (record.expires, lifetime) = (newValue, 0) }
+        @inlinable get { record.expires }
+        set {
+            record.expires = newValue
+            lifetime = 0
+        }
     }
     /// The q value of the contact times 1000, from 0 to 1000; -1 if unspecified.
     public var q: Int32 {
@@ -143,6 +243,7 @@ public struct Contact: Sendable {
         set { record.socket = add(newValue) }
     }
     /// The CSeq number of the REGISTER. Receivers ignore inserts and updates with an old number (UL-32 to UL-35).
+    @inlinable
     public var cseq: Int32 {
         get { record.cseq }
         set { record.cseq = newValue }
@@ -154,8 +255,8 @@ public struct Contact: Sendable {
     public var branchFlags: BranchFlags {
         get {
             let text = record.branchFlagNames
-            if text.isEmpty && !hasBadFlagName { return BranchFlags(bits: record.branchFlags) }
-            let isOneName = hasBadFlagName || !hasSpace(text)
+            if text.isEmpty && !traits.hasBadFlagName { return BranchFlags(bits: record.branchFlags) }
+            let isOneName = traits.hasBadFlagName || !hasSpace(text)
             return BranchFlags(bits: record.branchFlags, names: isOneName ? [string(text)] : words(of: text))
         }
         @inlinable set { store(newValue) }
@@ -197,7 +298,7 @@ extension Contact {
     @usableFromInline @_effects(readonly) @inline(never)
     func string(_ text: Text) -> String {
         if text.isEmpty { return "" }
-        return isPlain ? String(ascii: texts.bytes(of: text)) : texts[text]
+        return traits.isPlain ? storage.texts[ascii: text] : storage.texts[text]
     }
 
     private func words(of text: Text) -> [String] {
@@ -207,57 +308,75 @@ extension Contact {
     @usableFromInline @inline(never)
     mutating func add(_ text: borrowing String) -> Text {
         makeRoom()
-        return texts.add(text, isPlain: &isPlain)
+        return append(text)
     }
+
+    /// Adds a text to fields that this contact owns.
+    @inline(never)
+    private func append(_ text: borrowing String) -> Text { storage.texts.add(text, isPlain: &storage.traits.isPlain) }
 
     /// Sets the text that has this name in the specification.
     package mutating func set(_ value: String, named name: String) {
         let added = add(value)
         record.forEachText { if $0.description == name { $1 = added } }
+        traits.derivedID = 0
+        traits.hasSimpleKeyValues = false
     }
 
     @usableFromInline
     mutating func store(_ flags: borrowing BranchFlags) {
         makeRoom()
-        record.branchFlags = flags.bits
-        hasBadFlagName = false
-        let start = texts.count
+        storage.record.branchFlags = flags.bits
+        storage.traits.hasBadFlagName = false
+        let start = storage.texts.count
         for index in flags.names.indices {
-            if index > 0 { _ = texts.add(" ") }
-            let name = texts.add(flags.names[index], isPlain: &isPlain)
-            if name.isEmpty || hasSpace(name) { hasBadFlagName = true }
+            if index > 0 { _ = append(" ") }
+            let name = append(flags.names[index])
+            if name.isEmpty || hasSpace(name) { storage.traits.hasBadFlagName = true }
         }
-        record.branchFlagNames = Text(start..<texts.count)
+        storage.record.branchFlagNames = Text(start..<storage.texts.count)
     }
 
     @usableFromInline
     mutating func store(_ map: borrowing KeyValues) {
         makeRoom()
-        record.keyValues = texts.add(map)
-        hasUnreadableKeyValues = !map.isReadable
-        if !texts.isPlain(record.keyValues) { isPlain = false }
+        storage.record.keyValues = storage.texts.add(map)
+        storage.traits.hasUnreadableKeyValues = !map.isReadable
+        storage.traits.hasSimpleKeyValues = map.isReadable && hasSingleString
+        if !storage.texts.isPlain(record.keyValues) { storage.traits.isPlain = false }
     }
 
+    /// Whether the key/values have at most one entry, whose value is a simple string.
+    var hasSingleString: Bool { storage.texts.withSpan { KeyValues.isSingleString(record.keyValues, in: $0) } }
+
     @inline(__always)
-    private func hasSpace(_ text: Text) -> Bool { texts.span.contains(UInt8(ascii: " "), in: text) }
+    private func hasSpace(_ text: Text) -> Bool { storage.texts.withSpan { $0.contains(UInt8(ascii: " "), in: text) } }
 
     @inline(__always)
     private mutating func makeRoom() {
-        if texts.count > 1024 { removeReplacedTexts() }
+        own()
+        if storage.texts.count > 1024 { removeReplacedTexts() }
     }
 
     /// Removes the texts that others have replaced, if they take more than half of the buffer.
     @inline(never)
     private mutating func removeReplacedTexts() {
         let packed = packed
-        if packed.texts.count < texts.count / 2 { (record, texts) = packed }
+        if packed.texts.count < texts.count / 2 { (storage.record, storage.texts) = packed }
     }
 
     /// The record, and its texts in the order of the fields and without other bytes.
     private var packed: (record: ContactRecord, texts: TextArena) {
         var (record, arena) = (self.record, TextArena(capacity: 256))
+        let texts = texts
         record.forEachText { _, text in text = arena.add(texts.bytes(of: text)) }
         return (record, arena)
+    }
+}
+
+extension TextArena {
+    fileprivate func hasNormal(keyValues: Text, flagNames: Text) -> Bool {
+        (keyValues.isEmpty || KeyValues.isNormal(bytes(of: keyValues))) && bytes(of: flagNames).isWordList
     }
 }
 
@@ -276,8 +395,11 @@ extension RawSpan {
 
 extension Contact: Hashable {
     public static func == (left: Contact, right: Contact) -> Bool {
-        guard left.hasID == right.hasID, left.hasBadFlagName == right.hasBadFlagName, left.matching == right.matching
-        else { return false }
+        let (own, other) = (left.traits, right.traits)
+        guard own.hasID == other.hasID, own.hasBadFlagName == other.hasBadFlagName, own.matching == other.matching
+        else {
+            return false
+        }
         let (first, second) = (left.packed, right.packed)
         return first.record == second.record && first.texts.span.isEqual(second.texts.span)
     }
@@ -286,54 +408,5 @@ extension Contact: Hashable {
         let packed = packed
         hasher.combine(packed.record)
         hasher.combine(packed.texts.bytes)
-    }
-}
-
-/// The fields that identify a contact to delete (Spec/usrloc.md, type 5).
-public struct ContactKey: Hashable, Sendable {
-    public var aor: AddressOfRecord
-    public var uri: String
-    public var callID: String
-    /// The CSeq number of the deletion. The receiver keeps the contact if its stored CSeq number is higher (UL-35).
-    public var cseq: Int32
-    /// The way in which the receiver looks up the contact. Servers send ``ContactMatching/uriAndCallID`` by default.
-    public var matching: ContactMatching
-
-    public init(
-        _ aor: AddressOfRecord, uri: String, callID: String, cseq: Int32, matching: ContactMatching = .uriAndCallID
-    ) {
-        self.aor = aor
-        self.uri = uri
-        self.callID = callID
-        self.cseq = cseq
-        self.matching = matching
-    }
-}
-
-/// The way in which a receiver looks up a contact (Spec/usrloc.md, match block; 3.1.3 and later).
-///
-/// Producers refuse ``parameters(_:)`` for earlier releases, which could find the wrong contact (UL-6).
-public enum ContactMatching: Hashable, Codable, Sendable {
-    /// The receiver decides how to look up the contact. Received packets without a match block have this value.
-    case receiverDefault
-    case uri
-    case uriAndCallID
-    /// The contact is looked up by the values of at most 64 URI parameters, given by name.
-    case parameters([String])
-}
-
-/// Branch flags of a contact (Spec/usrloc.md, cflags).
-///
-/// Bits and names cannot be converted into each other, because the script of each node defines the bits. A contact for
-/// nodes of all releases needs both.
-public struct BranchFlags: Hashable, Sendable {
-    /// The flags as bits, for releases up to 3.5.
-    public var bits: Int32
-    /// The names of the flags, for 3.6 and later. A name has no spaces.
-    public var names: [String]
-
-    public init(bits: Int32 = 0, names: [String] = []) {
-        self.bits = bits
-        self.names = names
     }
 }

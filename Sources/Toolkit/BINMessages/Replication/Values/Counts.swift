@@ -1,3 +1,5 @@
+import BINWire
+
 /// The number of dialogs that one node has in a profile, or in a profile with a certain value (Spec/dialog.md).
 public struct ProfileCount: Hashable, Sendable {
     /// The name of the profile without the suffix `/b`, which producers remove. Never empty.
@@ -9,6 +11,7 @@ public struct ProfileCount: Hashable, Sendable {
     /// The sender's current count, which replaces its previous one. 0 removes the value (DL-29).
     public var count: Int32
 
+    @inlinable
     public init(profile: String, value: String? = nil, count: Int32) {
         self.profile = profile
         self.value = value
@@ -29,6 +32,7 @@ public struct PipeCount: Hashable, Sendable {
     /// The number of calls in the last complete interval, or in the window of ``PipeAlgorithm/slidingWindow`` (RL-1).
     public var count: Int32
 
+    @inlinable
     public init(
         name: String, algorithm: PipeAlgorithm, limit: Int32, count: Int32, flags: PipeFlags = .bin
     ) {
@@ -71,6 +75,7 @@ public enum PipeAlgorithm: Int32, Hashable, Codable, Sendable, CaseIterable {
 public struct PipeFlags: OptionSet, Hashable, Codable, Sendable {
     public let rawValue: Int32
 
+    @inlinable
     public init(rawValue: Int32) { self.rawValue = rawValue }
 
     public static let bin = PipeFlags(rawValue: 1)
@@ -101,5 +106,19 @@ public struct BridgeAggregate: Hashable, Sendable {
 
 extension String {
     /// The name of a profile or pipe as packets have it. Scripts add `/b` to the names of replicated ones.
-    package var withoutReplicationSuffix: String { hasSuffix("/b") ? String(dropLast(2)) : self }
+    package var withoutReplicationSuffix: String {
+        withBytes { $0.hasReplicationSuffix } ? String(decoding: utf8.dropLast(2), as: UTF8.self) : self
+    }
+}
+
+extension RawSpan {
+    @inline(always)
+    var hasReplicationSuffix: Bool {
+        byteCount >= 2
+            && uint16(uncheckedAt: byteCount &- 2) == UInt16(UInt8(ascii: "b")) << 8 | UInt16(UInt8(ascii: "/"))
+    }
+
+    var withoutReplicationSuffix: RawSpan {
+        @inline(always) @_lifetime(copy self) get { hasReplicationSuffix ? extracting(droppingLast: 2) : self }
+    }
 }
