@@ -2,6 +2,12 @@
 
 @_exported public import struct BINMessages.AddressOfRecord
 @_exported public import struct BINMessages.AoRRecord
+@_exported public import struct BINMessages.BorrowedChange
+@_exported public import struct BINMessages.BorrowedContact
+@_exported public import struct BINMessages.BorrowedEvent
+@_exported public import struct BINMessages.BorrowedPipeCount
+@_exported public import struct BINMessages.BorrowedProfileCount
+@_exported public import struct BINMessages.BorrowedText
 @_exported public import struct BINMessages.BranchFlags
 @_exported public import struct BINMessages.BridgeAggregate
 @_exported public import struct BINMessages.Contact
@@ -24,6 +30,7 @@
 @_exported public import struct BINMessages.PipeFlags
 @_exported public import enum BINMessages.ProductionFailure
 @_exported public import struct BINMessages.ProfileCount
+@_exported public import struct BINMessages.ReceivedCounts
 @_exported public import struct BINMessages.Release
 @_exported public import struct BINMessages.ReleaseSet
 @_exported public import enum BINMessages.ReplicationChange
@@ -47,6 +54,7 @@
 @_exported public import struct BINTransport.PacketSender
 @_exported public import enum BINTransport.SendError
 @_exported public import struct BINTransport.SocketFailure
+@_exported public import enum BINTransport.SocketThread
 @_exported public import class BINTransport.TransportCounters
 @_exported public import struct BINTransport.TransportError
 @_exported public import struct BINTransport.TransportLimits

@@ -26,13 +26,16 @@ public struct PacketListener: Service {
 
     package init(on endpoint: BINEndpoint, configuration: Configuration, inbox: PacketInbox?) async throws {
         let packets = inbox ?? PacketInbox(acknowledgesByItself: !configuration.acknowledges)
+        let loops = SocketThread.loops
         let socket: any ListeningSocket
         do {
             socket =
                 if endpoint.transport == .udp {
-                    try await UDPTransport.bind(to: endpoint, configuration: configuration.datagrams, inbox: packets)
+                    try await UDPTransport.bind(
+                        to: endpoint, configuration: configuration.datagrams, inbox: packets, eventLoopGroup: loops)
                 } else {
-                    try await TCPServer.bind(to: endpoint, configuration: configuration.server, inbox: packets)
+                    try await TCPServer.bind(
+                        to: endpoint, configuration: configuration.server, inbox: packets, eventLoopGroup: loops)
                 }
         } catch {
             throw TransportError(error).prefixed("cannot listen on \(endpoint)")
@@ -68,22 +71,74 @@ public struct PacketListener: Service {
     /// A packet counts as delivered when `body` has returned. An error or a cancellation closes the listener at once.
     /// The packets that remain count as ``TransportMetric/packetsLost``, unless their sender will repeat them.
     /// - Throws: the error of `body`; or a ``TransportError`` if closing has lost packets, or if an earlier call has ended the listener.
+    public nonisolated(nonsending) func receive(_ body: ([UInt8]) throws -> Void) async throws {
+        try await receiveBatches { batch, progress, started in
+            var packet: [UInt8] = []
+            try handle(batch, progress, &started) { bytes in
+                packet.assign(bytes)
+                try body(packet)
+            }
+        }
+    }
+
+    /// Like the other `receive`, for a closure that awaits something.
+    @_disfavoredOverload
     public nonisolated(nonsending) func receive(_ body: nonisolated(nonsending) ([UInt8]) async throws -> Void)
         async throws
     {
         try await receive(withPeer: { packet, _ in try await body(packet) })
     }
 
-    /// Like ``receive(_:)``, with the connection of each packet, which names the sender and can answer.
+    /// Like `receive`, without copying the packets. Each one is valid only until `body` returns.
+    public nonisolated(nonsending) func receiveBorrowed(_ body: (RawSpan) throws -> Void) async throws {
+        try await receiveBatches { try handle($0, $1, &$2, body) }
+    }
+
+    @inline(always)
+    private func handle(
+        _ batch: InboundPackets, _ progress: BatchProgress, _ started: inout Int, _ body: (RawSpan) throws -> Void
+    ) rethrows {
+        try batch.forEach { packet in
+            guard !progress.isCancelled, !phase.isOverdue else { return false }
+            started &+= 1
+            try body(packet)
+            progress.handled = started
+            return true
+        }
+    }
+
+    /// Like `receive`, with the connection of each packet, which names the sender and can answer.
     public nonisolated(nonsending) func receive(
         withPeer body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void
     ) async throws {
+        try await receiveBatches { [phase] batch, progress, started in
+            var packet: [UInt8] = []
+            while started < batch.count, !progress.isCancelled, !phase.isOverdue {
+                batch.withPacket(at: started) { bytes, _ in packet.assign(bytes) }
+                started += 1
+                try await body(packet, batch.connection)
+                progress.handled = started
+            }
+        }
+    }
+
+    /// Handles the packets of a batch. It counts in its last argument those that the consumer has got.
+    private typealias BatchHandler =
+        nonisolated(nonsending) (InboundPackets, BatchProgress, inout Int) async throws ->
+        Void
+
+    private nonisolated(nonsending) func receiveBatches(_ handle: BatchHandler) async throws {
         guard phase.beginReceiving() else {
             throw TransportError(.closed, "cannot receive on \(endpoint): the listener is closed")
         }
         var unhandled = 0
         defer { noteUnread(unhandled + (phase.endReceiving() ? packets.unacknowledgedPackets : 0)) }
-        try await deliver(to: body, unhandled: &unhandled)
+        let progress = BatchProgress()
+        try await withTaskCancellationHandler {
+            try await deliver(to: handle, progress, unhandled: &unhandled)
+        } onCancel: {
+            progress.cancel()
+        }
         let left = unhandled + packets.unacknowledgedPackets
         if left > 0, !Task.isCancelled {
             let fault = "the listener on \(endpoint) has closed before its consumer had handled \(left) packets"
@@ -96,17 +151,18 @@ public struct PacketListener: Service {
 
     /// - Parameter unhandled: gets the number of packets that the last batch has lost.
     private nonisolated(nonsending) func deliver(
-        to body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void, unhandled: inout Int
+        to handle: BatchHandler, _ progress: BatchProgress, unhandled: inout Int
     ) async throws {
         async let running: Void = serveUntilShutdown()
         while !phase.isOverdue, let batch = await packets.next() {
             var started = 0
-            defer { if batch.receipt?.stream.isAcknowledged != true { unhandled = batch.count - started } }
-            while started < batch.count, !Task.isCancelled, !phase.isOverdue {
-                started += 1
-                try await body(batch.bytes(at: started - 1), batch.connection)
-                batch.acknowledge(first: started)
+            progress.handled = 0
+            if batch.count > 1 { batch.receipt?.follow(progress) }
+            defer {
+                batch.acknowledge(first: progress.handled, ending: progress)
+                if batch.receipt?.stream.isAcknowledged != true { unhandled = batch.count - started }
             }
+            try await handle(batch, progress, &started)
         }
         try await running
     }

@@ -15,6 +15,8 @@ public struct PacketSender: Sendable {
     /// The way to the receiver. It is valid inside ``PacketSender/withConnection(_:)``.
     public struct Connection: Sendable {
         fileprivate let outlet: any PacketOutlet
+        /// The queue of a TCP or TLS connection; nil for other outlets.
+        fileprivate let outbox: Outbox?
         /// The packets that the receiver sends back with ``PacketConnection/send(_:)``.
         public let replies: Replies
 
@@ -27,12 +29,31 @@ public struct PacketSender: Sendable {
         /// Queues a packet. Waits while the queue is full.
         /// - Throws: ``SendError/failed(_:)`` once after each broken connection that may have lost earlier packets. This
         ///   packet is then not queued. If the caller goes on, the sender connects again.
+        @inlinable @inline(always)
         public nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
-            try await outlet.send(packet)
+            if !queueAtOnce(packet) { try await sendWaiting(packet) }
         }
 
+        /// Queues packets in order, which is faster than one call for each. After an error, the earlier ones are queued.
         public nonisolated(nonsending) func send(_ packets: [[UInt8]]) async throws(SendError) {
-            for packet in packets { try await outlet.send(packet) }
+            var next = 0
+            while next < packets.count {
+                let queued = outbox?.queueAtOnce(packets, from: next) ?? 0
+                if queued == 0 { try await outlet.send(packets[next]) }
+                next += max(1, queued)
+            }
+        }
+
+        /// Returns false, having done nothing, unless the packet can be queued without waiting and without an error.
+        @usableFromInline
+        package func queueAtOnce(_ packet: RawSpan) -> Bool { outbox?.queueAtOnce(packet) ?? false }
+
+        @usableFromInline
+        func queueAtOnce(_ packet: [UInt8]) -> Bool { queueAtOnce(packet.span.bytes) }
+
+        @usableFromInline
+        package nonisolated(nonsending) func sendWaiting(_ packet: [UInt8]) async throws(SendError) {
+            try await outlet.send(packet)
         }
 
         /// Waits until the consumer has handled all packets so far. This needs ``PacketSender/acknowledged``.
@@ -100,7 +121,8 @@ public struct PacketSender: Sendable {
         _ body: nonisolated(nonsending) (Connection) async throws -> Value
     ) async throws -> Value {
         let outlet = try await outlet()
-        let connection = Connection(outlet: outlet, replies: Replies(outlet.repliesInbox))
+        let connection = Connection(
+            outlet: outlet, outbox: (outlet as? StreamOutlet)?.outbox, replies: Replies(outlet.repliesInbox))
         var result = Result<Value, any Error>.failure(SendError.closed)
         let report = await outlet.run {
             do { result = .success(try await body(connection)) } catch { result = .failure(error) }

@@ -33,20 +33,18 @@ public enum TransportMetric: String, Hashable, Sendable, CaseIterable {
 
 /// The counters of a transport, reported to swift-metrics and readable for status commands.
 public final class TransportCounters: Sendable {
-    private struct Key: Hashable {
-        var metric: TransportMetric
-        var reason: String?
-    }
-
     private struct Entry {
-        var counter: Counter
-        var value: Int
+        let metric: TransportMetric
+        let reason: String?
+        let counter: Counter
+        var value = 0
     }
 
     private let transport: String
     private let peer: String
     private let factory: any MetricsFactory
-    private let entries = Mutex<[Key: Entry]>([:])
+    /// A transport has few counters, so searching them is faster than hashing.
+    private let entries = Mutex<[Entry]>([])
 
     package init(transport: String, peer: String = "", factory: any MetricsFactory = MetricsSystem.factory) {
         self.transport = transport
@@ -57,8 +55,7 @@ public final class TransportCounters: Sendable {
     /// Returns the value of a counter. Without `reason`, this is the sum over all reasons.
     public func value(_ metric: TransportMetric, reason: String? = nil) -> Int {
         entries.withLock { entries in
-            if let reason { return entries[Key(metric: metric, reason: reason)]?.value ?? 0 }
-            return entries.reduce(0) { $1.key.metric == metric ? $0 + $1.value.value : $0 }
+            entries.reduce(0) { $1.metric == metric && (reason == nil || $1.reason == reason) ? $0 + $1.value : $0 }
         }
     }
 
@@ -66,19 +63,21 @@ public final class TransportCounters: Sendable {
     @discardableResult
     func add(_ metric: TransportMetric, _ count: Int = 1, reason: String? = nil) -> Int {
         entries.withLock { entries in
-            let key = Key(metric: metric, reason: reason)
-            var entry = entries[key] ?? Entry(counter: makeCounter(key), value: 0)
-            entry.value += count
-            entry.counter.increment(by: count)
-            entries[key] = entry
-            return entry.value
+            let index = entries.indices.first { entries[$0].metric == metric && entries[$0].reason == reason }
+            let place = index ?? entries.count
+            if index == nil {
+                entries.append(Entry(metric: metric, reason: reason, counter: makeCounter(metric, reason)))
+            }
+            entries[place].value += count
+            entries[place].counter.increment(by: count)
+            return entries[place].value
         }
     }
 
-    private func makeCounter(_ key: Key) -> Counter {
+    private func makeCounter(_ metric: TransportMetric, _ reason: String?) -> Counter {
         var dimensions = [("transport", transport), ("peer", peer)]
-        if let reason = key.reason { dimensions.append(("reason", reason)) }
-        return Counter(label: key.metric.rawValue, dimensions: dimensions, factory: factory)
+        if let reason { dimensions.append(("reason", reason)) }
+        return Counter(label: metric.rawValue, dimensions: dimensions, factory: factory)
     }
 }
 

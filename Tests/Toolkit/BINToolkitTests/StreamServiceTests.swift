@@ -38,6 +38,31 @@ import Testing
         #expect(prices == [2, 4, 6])
     }
 
+    @Test(arguments: [true, false], [true, false])
+    func `batches and single packets arrive in order, also borrowed`(onSocketThread: Bool, acknowledged: Bool)
+        async throws
+    {
+        let packets = try (0..<6000).map { try Tariff(id: String(repeating: "4", count: $0 % 3000), price: 1).packet() }
+        let exchange: @Sendable () async throws -> [[UInt8]] = {
+            let listener = try await listener(inMemory: false)
+            let received = Mutex<[[UInt8]]>([])
+            async let _ = listener.receiveBorrowed { packet in
+                let bytes = packet.withUnsafeBytes { Array($0) }
+                received.withLock { $0.append(bytes) }
+            }
+            var sender = PacketSender(to: listener)
+            (sender.acknowledged, sender.connectTimeout) = (acknowledged, busyLimit)
+            try await sender.withConnection { connection in
+                try await connection.send(Array(packets[..<5000]))
+                for packet in packets[5000...] { try await connection.send(packet) }
+            }
+            return received.withLock { $0 }
+        }
+        let received = onSocketThread ? try await SocketThread.run(exchange) : try await exchange()
+        let isComplete = received == packets
+        #expect(isComplete, "\(received.count) packets")
+    }
+
     @Test(arguments: [true, false]) func `a consumer that throws fails its sender`(inMemory: Bool) async throws {
         let listener = try await listener(inMemory: inMemory)
         async let _ = listener.receive { _ in throw CancellationError() }

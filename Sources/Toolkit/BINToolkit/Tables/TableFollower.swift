@@ -127,7 +127,7 @@ package final class TableFollower<Row: Identifiable & Sendable>: Sendable where 
     }
 
     private func recordGauges() async throws {
-        let peer = "\(HostAndPort(sender.target.host, sender.target.port))"
+        let peer = sender.target.hostAndPort
         let backlog = BacklogGauges(.copy, peer: peer)
         let current = Gauge(label: "bin_table_current", dimensions: [("peer", peer)])
         defer { current.destroy() }

@@ -11,6 +11,16 @@ final class ReceivedStream: Sendable {
         var connection: (id: UInt64, tell: @Sendable (Request) -> Void)?
         /// The number of packets that an earlier listener has got.
         var missed: UInt64 = 0
+        /// The batches that consumers are handling.
+        var running: [(progress: BatchProgress, first: UInt64, generation: Int)] = []
+
+        /// Finishes the packets that consumers have handled so far.
+        mutating func catchUp() {
+            for (progress, first, generation) in running where generation == position.generation {
+                let handled = progress.handled
+                if handled > 0 { position.finish(through: first + UInt64(handled) - 1) }
+            }
+        }
     }
 
     /// Whether the sender has asked for acknowledgements.
@@ -21,11 +31,17 @@ final class ReceivedStream: Sendable {
 
     init(isAcknowledged: Bool, host: IPAddress) { (self.isAcknowledged, self.host) = (isAcknowledged, host) }
 
-    var progress: (queued: UInt64, delivered: UInt64) { state.withLock { ($0.position.queued, $0.position.delivered) } }
+    var progress: (queued: UInt64, delivered: UInt64) {
+        state.withLock { state in
+            state.catchUp()
+            return (state.position.queued, state.position.delivered)
+        }
+    }
 
     /// Gives the stream to a new connection, and closes the former one. Returns the number of the last delivered packet.
     func attach(_ id: UInt64, confirmed: UInt64, tell: @escaping @Sendable (Request) -> Void) -> UInt64 {
         let (former, delivered) = state.withLock { state in
+            state.catchUp()
             state.missed += confirmed - min(confirmed, state.position.queued)
             state.position.skip(through: confirmed)
             return (exchange(&state.connection, with: (id, tell)), state.position.delivered)
@@ -63,12 +79,17 @@ final class ReceivedStream: Sendable {
 
         var isWithdrawn: Bool { stream.state.withLock { $0.position.generation != generation } }
 
+        /// Lets the stream read the progress of a consumer in this batch, until ``finish(first:ending:)``.
+        func follow(_ progress: BatchProgress) {
+            stream.state.withLock { $0.running.append((progress, numbers.lowerBound, generation)) }
+        }
+
         /// Finishes the first packets of the batch. The end of a batch is acknowledged at once.
-        func finish(first count: Int) {
-            let number = numbers.lowerBound + UInt64(count) - 1
+        func finish(first count: Int, ending progress: BatchProgress? = nil) {
             stream.state.withLock { state -> (@Sendable (Request) -> Void)? in
-                guard state.position.generation == generation else { return nil }
-                state.position.finish(through: number)
+                if let progress { state.running.removeAll { $0.progress === progress } }
+                guard count > 0, state.position.generation == generation else { return nil }
+                state.position.finish(through: numbers.lowerBound + UInt64(count) - 1)
                 return count == numbers.count ? state.connection?.tell : nil
             }?(.acknowledge)
         }
@@ -76,6 +97,7 @@ final class ReceivedStream: Sendable {
         /// Withdraws the batch and all later ones, and closes the connection (AK-14).
         func withdraw() {
             stream.state.withLock { state in
+                state.catchUp()
                 state.position.withdraw(from: numbers.lowerBound)
                 return state.connection?.tell
             }?(.close)

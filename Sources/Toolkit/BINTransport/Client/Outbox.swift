@@ -69,6 +69,32 @@ final class Outbox: Sendable {
         return 1
     }
 
+    /// Returns whether `bytes` are exactly one packet that needs no unpacking.
+    @inline(always)
+    private func isOrdinary(_ bytes: RawSpan) -> Bool {
+        guard framing == .v2_3,
+            let header = try? PacketHeader(parsing: bytes, framing: .v2_3, maximumLength: maximumLength)
+        else { return false }
+        return header.length == bytes.byteCount && !(isAcknowledged && Envelope.isEnvelope(header, bytes))
+    }
+
+    /// Returns false, having done nothing, unless a packet can be queued without waiting and without an error.
+    func queueAtOnce(_ packet: RawSpan) -> Bool { isOrdinary(packet) && handle { $0.queueAtOnce(packet, &$1) } }
+
+    /// Queues the next packets like that, and returns their number. It holds the lock for about one chunk.
+    func queueAtOnce(_ packets: [[UInt8]], from first: Int) -> Int {
+        handle { sender, actions in
+            var (next, size) = (first, 0)
+            while next < packets.count, size < 65536 {
+                let packet = packets[next]
+                guard isOrdinary(packet.span.bytes), sender.queueAtOnce(packet.span.bytes, &actions) else { break }
+                size += packet.count
+                next += 1
+            }
+            return next - first
+        }
+    }
+
     func offer(_ packets: RawSpan) throws(SendError) -> UInt64 {
         let count = try count(packets)
         guard let answer = handle({ $0.offer(packets, count: count, unpaced: false, &$1) }) else { throw .queueFull }

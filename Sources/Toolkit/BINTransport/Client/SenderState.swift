@@ -70,6 +70,8 @@ struct SenderState: Sendable {
     /// Whether the queue must be written without waiting for further packets.
     private var isUrgent = false
     private var lastWrite: NIODeadline?
+    /// Whether the last write had one packet. The next single one then does not wait, because it may be an answer.
+    private var wroteSingly = false
     /// The time at which the peer last acknowledged bytes or packets.
     var lastProgress = NIODeadline.distantPast
 
@@ -101,6 +103,17 @@ struct SenderState: Sendable {
             guard waitingSends.isEmpty, hasRoom(for: packets.byteCount, count: count) else { return nil }
         }
         return .success(append(packets, count: count, &actions))
+    }
+
+    /// Queues one packet if ``offer(_:count:unpaced:_:)`` would do nothing else. Otherwise, changes nothing and returns false.
+    @inline(always)
+    mutating func queueAtOnce(_ packet: RawSpan, _ actions: inout Actions) -> Bool {
+        guard case nil = untoldLoss, phase == .open, waitingSends.isEmpty, hasRoom(for: packet.byteCount, count: 1)
+        else {
+            return false
+        }
+        _ = append(packet, count: 1, &actions)
+        return true
     }
 
     /// Queues packets as soon as they fit, and then answers the caller.
@@ -212,7 +225,10 @@ struct SenderState: Sendable {
         let pause = envelopes.isGranted ? compressionDelay : Self.gatheringTime
         let due = lastWrite.map { $0 + pause } ?? now
         let mayWait = phase == .open && !isUrgent && queue.bytes < Self.worthAWrite
-        if mayWait, now < due { return .later(due) }
+        let isSingle = queue.packets == 1
+        let isDialogue = isSingle && wroteSingly && !envelopes.isGranted
+        if mayWait, !isDialogue, now < due { return .later(due) }
+        wroteSingly = isSingle
         var chunks: [ByteBuffer] = []
         while chunks.count < Self.chunksPerWrite, let chunk = queue.beginWrite() { chunks.append(chunk) }
         lastWrite = now

@@ -30,9 +30,10 @@ final class StreamOutlet: PacketOutlet {
         #if TLS
             configuration.tls = sender.tls
         #endif
-        client = try TCPClient(sender.target, configuration: configuration)
+        client = try TCPClient(sender.target, configuration: configuration, eventLoopGroup: SocketThread.loops)
     }
 
+    var outbox: Outbox { client.outbox }
     var counters: TransportCounters { client.counters }
     var repliesInbox: PacketInbox { client.packets }
     var deliveredCount: Int { Int(client.confirmedThrough) }
@@ -120,6 +121,7 @@ final class StreamOutlet: PacketOutlet {
     }
 
     nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
+        guard !outbox.queueAtOnce(packet.span.bytes) else { return }
         guard sender.acknowledged, let inner = try Self.unpacked(packet) else {
             try await client.send(packet)
             return

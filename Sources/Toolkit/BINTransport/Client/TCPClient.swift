@@ -116,7 +116,7 @@ public final class TCPClient: Service {
         self.eventLoopGroup = eventLoopGroup
         self.counters = TransportCounters(
             transport: endpoint.transport == .bins ? "tls" : "tcp",
-            peer: configuration.mode == .perConnection ? "" : "\(HostAndPort(endpoint.host, endpoint.port))")
+            peer: configuration.mode == .perConnection ? "" : endpoint.hostAndPort)
         self.outbox = Outbox(configuration, events: events, counters: counters)
         self.connector = try Connector(
             to: endpoint, configuration, outbox: outbox, inbox: packets, events: events, counters: counters)
@@ -201,7 +201,7 @@ public final class TCPClient: Service {
     /// Records the gauges each second. Members have metrics of their own.
     private func sampleBacklog() -> RepeatedTask? {
         guard configuration.mode != .perConnection else { return nil }
-        let gauges = BacklogGauges(.sender, peer: "\(HostAndPort(endpoint.host, endpoint.port))")
+        let gauges = BacklogGauges(.sender, peer: endpoint.hostAndPort)
         return eventLoopGroup.any().scheduleRepeatedTask(initialDelay: .zero, delay: .seconds(1)) { [outbox] _ in
             let (queued, finished) = outbox.read { ($0.queue.lastNumber, $0.queue.finishedThrough) }
             gauges.record(queued: queued, finished: finished)

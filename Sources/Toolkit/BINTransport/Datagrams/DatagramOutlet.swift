@@ -21,14 +21,15 @@ final class DatagramOutlet: PacketOutlet {
         configuration.compression = sender.compression
         configuration.logger = sender.logger
         configuration.limits.unreadBytes = TransportLimits().unreadBytes
-        configuration.peer = "\(HostAndPort(sender.target.host, sender.target.port))"
+        configuration.peer = sender.target.hostAndPort
         let target = DatagramTarget(sender.target, from: sender.source)
         let address = try await NIOThreadPool.singleton.runIfActive { try target.choose(keeping: nil) }
         let isIPv6 = address.protocol == .inet6
         if isIPv6 { configuration.isIPv6Only = false }
         let host = sender.source?.ipAddress ?? (isIPv6 ? "::" : "0.0.0.0")
         socket = try await UDPTransport.bind(
-            to: BINEndpoint(.udp, host: host, port: sender.source?.port ?? 0), configuration: configuration)
+            to: BINEndpoint(.udp, host: host, port: sender.source?.port ?? 0), configuration: configuration,
+            eventLoopGroup: SocketThread.loops)
         self.target = target
         peer = Mutex((address, .now()))
     }

@@ -46,7 +46,7 @@ public struct InboundPackets: Sendable {
         self.buffer = PooledBuffer(buffer)
         self.gathered = gathered
         self.entries = entries
-        footprint = buffer.storageCapacity + gathered.count
+        footprint = buffer.storageCapacity + gathered.capacity
     }
 
     /// The number of packets. Batches of a ``PacketInbox`` have at least one.
@@ -91,9 +91,23 @@ public struct InboundPackets: Sendable {
 
     /// Tells the sender that the consumer has handled the batch. This needs ``TCPServer/Configuration/acknowledges``.
     /// - Parameter count: the number of handled packets, from the first one on; by default all.
-    public func acknowledge(first count: Int = .max) {
-        guard let receipt, count > 0 else { return }
-        receipt.finish(first: count < self.count ? count : receipt.numbers.count)
+    public func acknowledge(first count: Int = .max) { acknowledge(first: count, ending: nil) }
+
+    func acknowledge(first count: Int, ending progress: BatchProgress?) {
+        guard let receipt else { return }
+        receipt.finish(first: count < self.count ? count : receipt.numbers.count, ending: progress)
+    }
+
+    /// Calls `body` with one packet after the other, for as long as it returns true.
+    @inline(always)
+    func forEach(while body: (RawSpan) throws -> Bool) rethrows {
+        let buffer = buffer.bytes
+        let bytes = buffer.readableBytesSpan
+        for entry in entries {
+            let start = Int(entry.start)
+            let packet = start < 0 ? gathered.span.bytes : bytes.extracting(start..<(start + Int(entry.length)))
+            guard try body(packet) else { return }
+        }
     }
 
     public func header(at index: Int) -> PacketHeader { withPacket(at: index) { $1 } }

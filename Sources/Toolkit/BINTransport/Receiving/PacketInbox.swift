@@ -153,11 +153,10 @@ public final class PacketInbox: AsyncSequence, Sendable {
             state.batches.append(batch)
             state.unreadBytes += footprint
             var over = state.unreadBytes > maximumUnreadBytes
-            if var source = state.sources[id] {
-                source.unreadBytes += footprint
-                source.unreadPackets += batch.count
-                over = over || source.isFull
-                state.sources[id] = source
+            if let index = state.sources.index(forKey: id) {
+                state.sources.values[index].unreadBytes += footprint
+                state.sources.values[index].unreadPackets += batch.count
+                over = over || state.sources.values[index].isFull
             }
             if over, state.readers == 0 {
                 state.hasOverflowed = true
@@ -191,10 +190,9 @@ public final class PacketInbox: AsyncSequence, Sendable {
         let wasOver = state.unreadBytes > maximum
         state.unreadBytes -= footprint
         let id = batch.connection.accountID
-        if var source = state.sources[id] {
-            source.unreadBytes -= footprint
-            source.unreadPackets -= batch.count
-            state.sources[id] = source
+        if let index = state.sources.index(forKey: id) {
+            state.sources.values[index].unreadBytes -= footprint
+            state.sources.values[index].unreadPackets -= batch.count
         }
         guard !state.paused.isEmpty, state.unreadBytes <= maximum else { return (batch, []) }
         var resumed: [@Sendable () -> Void] = []

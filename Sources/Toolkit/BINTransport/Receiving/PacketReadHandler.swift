@@ -226,7 +226,7 @@ extension StreamSplitter {
         var position = 0
         do throws(WireError) {
             while let frame = try next(in: bytes, at: &position) {
-                if frame.chunkOffset == nil { gathered = self.bytes(of: frame, in: bytes).array }
+                if frame.chunkOffset == nil { gathered = takeGathered() }
                 if entries.isEmpty { entries.reserveCapacity(bytes.byteCount / frame.header.length + 1) }
                 entries.append(.init(header: frame.header, start: frame.chunkOffset ?? -1))
                 skipWholePackets(in: bytes, at: &position) { entries.append(.init(header: $0, start: $1)) }

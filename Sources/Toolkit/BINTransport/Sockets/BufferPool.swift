@@ -39,8 +39,9 @@ package final class BufferPool: Sendable {
 
 extension ByteBuffer {
     /// An exact copy if the bytes use less than half of the memory, so that unread batches do not keep large buffers.
+    /// Copying many bytes would cost more than that memory.
     var compacted: ByteBuffer {
-        guard readableBytes < storageCapacity / 2 else { return self }
+        guard readableBytes < min(storageCapacity / 2, 49152) else { return self }
         var exact = ByteBufferAllocator().buffer(capacity: readableBytes)
         exact.writeImmutableBuffer(self)
         return exact

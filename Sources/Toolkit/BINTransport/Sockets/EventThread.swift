@@ -15,7 +15,7 @@ package final class EventThread: Runtime, TaskExecutor, SystemNetwork {
         return EventThread()
     }
 
-    private init() {
+    init() {
         loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         loop = loops.next()
     }
