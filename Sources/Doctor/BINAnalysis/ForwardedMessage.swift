@@ -1,3 +1,4 @@
+import BINFormats
 package import BINMessages
 import BINWire
 
@@ -9,7 +10,7 @@ package struct ForwardedMessage: Hashable, Sendable {
 
     /// Returns nil unless the field of a packet holds a SIP message.
     package init?(_ field: FieldNode, in packet: RawSpan) {
-        guard field.kind == .text || field.kind == .bytes, field.name.description == "message",
+        guard field.kind == .text || field.kind == .bytes, field.name.equals("message"),
             let bytes = try? field.text.bytes(in: packet)
         else { return nil }
         let lines = bytes.array.split(omittingEmptySubsequences: false) { $0 == 10 }.lazy.map {

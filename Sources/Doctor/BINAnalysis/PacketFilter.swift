@@ -33,21 +33,57 @@ package struct PacketFilter: Sendable {
         case greater = ">"
     }
 
-    private struct Term {
+    /// The keys that do not name a field.
+    private enum PacketKey: String, CaseIterable {
+        case capability, message, type, version, layout, length, node, cluster, source, destination, time
+    }
+
+    private final class Term: Sendable {
         let key: String
+        let packetKey: PacketKey?
+        private let keyBytes: [UInt8]
+        /// Whether the term also concerns the Call-ID of a forwarded SIP message.
+        let isCallID: Bool
         let comparison: Comparison
         let alternatives: [[UInt8]]
         /// The value as a number. Times are in nanoseconds for the key `time`, otherwise in seconds.
         let number: Int64?
         /// The clock, if the value is a time of day.
-        var clock: WallClock?
+        let clock: WallClock?
         /// The alternatives as numbers, dates or UUIDs, for each such form that a field of this name has.
-        var values: [FieldForm: [FormValue]] = [:]
+        let values: [FieldForm: [FormValue]]
+        /// The same term with normalised values (``PacketFilter/normalised(_:)``), if they name messages.
+        let normalised: Term?
+        /// Whether a number that differs from ``number`` can match by its digits.
+        let matchesDigits: Bool
 
-        /// The same term, but with normalised values (``PacketFilter/normalised(_:)``).
-        var normalised: Term {
-            let values = alternatives.map { Array(PacketFilter.normalised(String(decoding: $0, as: UTF8.self)).utf8) }
-            return Term(key: key, comparison: comparison, alternatives: values, number: number)
+        init(
+            key: String, comparison: Comparison, alternatives: [String], number: Int64?, clock: WallClock? = nil,
+            values: [FieldForm: [FormValue]] = [:], isNormalised: Bool = false
+        ) {
+            self.key = key
+            self.comparison = comparison
+            self.alternatives = alternatives.map { Array($0.utf8) }
+            self.number = number
+            self.clock = clock
+            self.values = values
+            packetKey = PacketKey(rawValue: key)
+            keyBytes = Array(key.utf8)
+            isCallID = key == "callid"
+            matchesDigits = comparison == .contains || alternatives != number.map { ["\($0)"] }
+            let names = alternatives.map(PacketFilter.normalised)
+            normalised =
+                key == "message" && !isNormalised
+                ? Term(key: key, comparison: comparison, alternatives: names, number: number, isNormalised: true) : nil
+        }
+
+        /// Returns whether the key is the normalised form of a name.
+        func names(_ name: StaticString) -> Bool {
+            name.withUTF8Buffer { bytes in
+                if PacketFilter.normalised(ascii: bytes).elementsEqual(keyBytes) { return true }
+                let isASCII = bytes.reduce(0, |) < 0x80
+                return !isASCII && PacketFilter.normalised(name.description) == key
+            }
         }
     }
 
@@ -66,12 +102,6 @@ package struct PacketFilter: Sendable {
             }
         }
     }
-
-    /// The keys that do not name a field.
-    private static let packetKeys = [
-        "capability", "message", "type", "version", "layout", "length", "node", "cluster", "source", "destination",
-        "time",
-    ]
 
     /// The keys that terms may have: those of packets, and the names of all fields of a catalogue.
     private struct Keys {
@@ -92,7 +122,7 @@ package struct PacketFilter: Sendable {
                 $0.children.isEmpty || $0.isContainer
             }
             let counts = fields.filter(\.isContainer).map { $0.name + "Count" }
-            names = packetKeys + Set(fields.map(\.name) + counts).sorted()
+            names = PacketKey.allCases.map(\.rawValue) + Set(fields.map(\.name) + counts).sorted()
             forms = Dictionary(
                 fields.filter { $0.form != .plain }.map { (PacketFilter.normalised($0.name), [$0.form]) },
                 uniquingKeysWith: { $0.union($1) })
@@ -207,7 +237,8 @@ package struct PacketFilter: Sendable {
                 throw SyntaxError(
                     description: "filters have no key '\(name)': "
                         + (nearest
-                            ?? "there are \(packetKeys.joined(separator: ", ")), and the fields in inspect --json"))
+                            ?? "there are \(PacketKey.allCases.map(\.rawValue).joined(separator: ", ")), and the fields in inspect --json")
+                )
             }
             var value = trimmed(String(rest.dropFirst(comparison.rawValue.count)))
             var alternatives = [value]
@@ -247,7 +278,7 @@ package struct PacketFilter: Sendable {
                     description: "in the filter '\(text)', '\(name)' is a whole number, but '\(word)' is not")
             }
             return Term(
-                key: key, comparison: comparison, alternatives: alternatives.map { Array($0.utf8) }, number: number,
+                key: key, comparison: comparison, alternatives: alternatives, number: number,
                 clock: clock, values: values)
         }
         throw SyntaxError(
@@ -260,7 +291,13 @@ package struct PacketFilter: Sendable {
 
     /// Returns a name in lower case and without `-` and `_`, so that different spellings are equal.
     package static func normalised(_ name: String) -> String {
-        String(name.lowercased().filter { $0 != "-" && $0 != "_" })
+        guard name.utf8.allSatisfy({ $0 < 0x80 }) else { return name.lowercased().filter { $0 != "-" && $0 != "_" } }
+        return String(decoding: Array(normalised(ascii: name.utf8)), as: UTF8.self)
+    }
+
+    private static func normalised(ascii name: some Sequence<UInt8>) -> some Sequence<UInt8> {
+        name.lazy.filter { $0 != UInt8(ascii: "-") && $0 != UInt8(ascii: "_") }
+            .map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
     }
 
     // MARK: Matching
@@ -293,47 +330,46 @@ package struct PacketFilter: Sendable {
         _ term: Term, _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, _ time: CaptureTime?
     ) -> Bool {
         // A user's field hides a key of packets with the same name, such as `destination`.
-        if description.candidate?.isCustom == true, term.key != "time" {
+        if description.candidate?.isCustom == true, term.packetKey != .time {
             let fields = description.nodes.filter {
-                ($0.isField || $0.form != .plain) && Self.normalised("\($0.name)") == term.key
+                ($0.isField || $0.form != .plain) && term.names($0.name)
             }
             if !fields.isEmpty { return fields.contains { matches(term, custom: $0, bytes, description) } }
         }
-        switch term.key {
-        case "time":
+        switch term.packetKey {
+        case .time:
             guard let time else { return false }
             return matches(term, number: term.clock?.timeOfDay(time) ?? time.nanosecondsSinceEpoch)
-        case "capability":
+        case .capability:
             if matches(term, bytes.extracting(Int(header.capability.offset)..<header.typeOffset)) { return true }
-        case "message":
+        case .message:
             if let message = description.message?.description {
-                if matches(term, text: message) || matches(term.normalised, text: PacketFilter.normalised(message)) {
-                    return true
-                }
+                if matches(term, text: message) { return true }
+                if let term = term.normalised, matches(term, text: PacketFilter.normalised(message)) { return true }
             }
-        case "type": if matches(term, number: Int64(header.type)) { return true }
-        case "version": return header.hasVersion && matches(term, number: Int64(header.version))
-        case "layout": return description.layout.map { matches(term, text: $0) } ?? false
-        case "length": return matches(term, number: Int64(header.length))
-        case "node": return matchesNode(term, description)
-        case "cluster":
+        case .type: if matches(term, number: Int64(header.type)) { return true }
+        case .version: return header.hasVersion && matches(term, number: Int64(header.version))
+        case .layout: return description.layout.map { matches(term, text: $0) } ?? false
+        case .length: return matches(term, number: Int64(header.length))
+        case .node: return matchesNode(term, description)
+        case .cluster:
             if let cluster = description.routing?.cluster, matches(term, number: Int64(cluster)) { return true }
-        case "source": return description.routing.map { matches(term, number: Int64($0.source)) } ?? false
-        case "destination": return description.routing.map { matches(term, number: Int64($0.destination)) } ?? false
-        default: break
+        case .source: return description.routing.map { matches(term, number: Int64($0.source)) } ?? false
+        case .destination: return description.routing.map { matches(term, number: Int64($0.destination)) } ?? false
+        case nil: break
         }
         return description.nodes.contains { node in
-            if term.key == "callid", let id = ForwardedMessage(node, in: bytes)?.callID {
+            if term.isCallID, let id = ForwardedMessage(node, in: bytes)?.callID {
                 return matches(term, text: id)
             }
-            guard node.isField, isNamed(node, term.key) else { return false }
+            guard node.isField, isNamed(node, term) else { return false }
             return matches(term, node, bytes)
         }
     }
 
-    private func isNamed(_ node: FieldNode, _ key: String) -> Bool {
-        let name = PacketFilter.normalised(node.name.description)
-        return name == key || (key == "cluster" && name == "clusterid")
+    private func isNamed(_ node: FieldNode, _ term: Term) -> Bool {
+        if term.names(node.name) { return true }
+        return term.packetKey == .cluster && PacketFilter.normalised(node.name.description) == "clusterid"
     }
 
     private func matchesNode(_ term: Term, _ description: PacketDescription) -> Bool {
@@ -400,11 +436,11 @@ package struct PacketFilter: Sendable {
         case .greater: term.number.map { number > $0 } ?? false
         case .atLeast: term.number.map { number >= $0 } ?? false
         case .atMost: term.number.map { number <= $0 } ?? false
-        default: number == term.number || matches(term, text: "\(number)")
+        default: number == term.number || term.matchesDigits && matches(term, text: "\(number)")
         }
     }
 
-    private func matches(_ term: Term, text: String) -> Bool { matches(term, Array(text.utf8).span.bytes) }
+    private func matches(_ term: Term, text: String) -> Bool { text.withBytes { matches(term, $0) } }
 
     private func matches(_ term: Term, _ text: RawSpan) -> Bool {
         switch term.comparison {

@@ -180,14 +180,13 @@ extension ClusterObserver {
         noteReport(of: CapabilityName.pipes, hasCounts: message.pipes.contains { $0.counter > 0 }, packet, context)
         for pipe in message.pipes {
             guard let name = pipe.name.name(in: packet.bytes),
-                pipes[name] != nil || pipes.count < ClusterObserver.limit
+                pipes.count < ClusterObserver.limit || pipes[name] != nil
             else { continue }
-            var known =
-                pipes[name]?[context.node]
-                ?? ObservedCluster.PipeLimit(limit: pipe.limit, since: context.time, lastReport: context.time)
-            if known.limit != pipe.limit { (known.limit, known.since) = (pipe.limit, context.time) }
-            known.lastReport = context.time
-            pipes[name, default: [:]][context.node] = known
+            let reported = ObservedCluster.PipeLimit(limit: pipe.limit, since: context.time, lastReport: context.time)
+            func update(_ known: inout ObservedCluster.PipeLimit) {
+                if known.limit == reported.limit { known.lastReport = reported.lastReport } else { known = reported }
+            }
+            update(&pipes[name, default: [:]][context.node, default: reported])
             let algorithm = PipeAlgorithm(rawValue: pipe.algorithm)?.scriptName ?? "none"
             settings.note(algorithm, of: .pipe(name), on: context.node, at: context.time)
             pipeLoads.note(

@@ -12,6 +12,7 @@ struct PipeLoads: Sendable {
     }
 
     private struct Report {
+        let sender: Int32
         /// The node whose copies count. Copies on other links can arrive in another order.
         var receiver: Int32
         var count: Int32
@@ -20,15 +21,19 @@ struct PipeLoads: Sendable {
     }
 
     private struct Load {
-        var reports: [Int32: Report] = [:]
+        var reports: [Report] = []
         /// The latest times between two changes of a count, in seconds. Each is a multiple of the interval.
         var pauses: [Double] = []
         var running: Overload?
         var lasting: Overload?
+        /// The median of the pauses, because a single one can be too short after a delay.
+        var interval: Int?
 
-        /// The median, because a single pause can be too short after a delay.
-        var interval: Int? {
-            pauses.count < 5 ? nil : max(1, Int(min(pauses.sorted()[pauses.count / 2], 1e6).rounded()))
+        mutating func note(pause: Double) {
+            if pauses.count == 15 { pauses.removeFirst() }
+            pauses.append(pause)
+            guard pauses.count >= 5 else { return }
+            interval = Int(max(1, min(pauses.sorted()[pauses.count / 2], 1e6)).rounded())
         }
     }
 
@@ -43,33 +48,38 @@ struct PipeLoads: Sendable {
     }
 
     mutating func note(_ pipe: PipeEntry, named name: String, _ link: NodePair, at time: CaptureTime) {
-        guard [Self.tailDrop, Self.window].contains(pipe.algorithm), pipe.limit > 0,
-            loads[name].map({ $0.reports.count < 64 }) ?? (loads.count < ClusterObserver.limit)
+        guard pipe.algorithm == Self.tailDrop || pipe.algorithm == Self.window, pipe.limit > 0,
+            loads.count < ClusterObserver.limit || loads[name] != nil
         else { return }
-        var load = loads.removeValue(forKey: name) ?? Load()
-        defer { loads[name] = load }
-        load.reports = load.reports.filter { time.seconds(since: $0.value.time) < NodeSettings.counterExpiry }
-        var report = load.reports[link.from] ?? Report(receiver: link.to, count: pipe.counter, time: time)
+        Self.note(pipe, link, at: time, in: &loads[name, default: Load()])
+    }
+
+    private static func note(_ pipe: PipeEntry, _ link: NodePair, at time: CaptureTime, in load: inout Load) {
+        guard load.reports.count < 64 else { return }
+        load.reports.removeAll { time.seconds(since: $0.time) >= NodeSettings.counterExpiry }
+        let index = load.reports.firstIndex { $0.sender == link.from } ?? load.reports.count
+        if index == load.reports.count {
+            load.reports.append(Report(sender: link.from, receiver: link.to, count: pipe.counter, time: time))
+        }
+        var report = load.reports[index]
         guard report.receiver == link.to else { return }
         if report.count != pipe.counter {
-            if let before = report.changedAt { load.pauses = load.pauses.suffix(14) + [time.seconds(since: before)] }
+            if let before = report.changedAt { load.note(pause: time.seconds(since: before)) }
             report.changedAt = time
         }
         (report.count, report.time) = (pipe.counter, time)
-        load.reports[link.from] = report
-        guard let interval = pipe.algorithm == Self.window ? 1 : load.interval else { return }
-        let counts = load.reports.values.map { Int($0.count) }
-        let (total, capacity) = (counts.reduce(0, +), Int(pipe.limit) * interval)
+        load.reports[index] = report
+        guard let interval = pipe.algorithm == window ? 1 : load.interval else { return }
+        let total = load.reports.reduce(0) { $0 + Int($1.count) }
+        let capacity = Int(pipe.limit) * interval
         guard total > capacity else {
             load.running = nil
             return
         }
         var period = load.running?.period
         period.add(time)
-        load.running = period.map {
-            Overload(
-                period: $0, total: total, capacity: capacity, isStarved: counts.allSatisfy { total - $0 >= capacity })
-        }
+        let isStarved = load.reports.allSatisfy { total - Int($0.count) >= capacity }
+        load.running = period.map { Overload(period: $0, total: total, capacity: capacity, isStarved: isStarved) }
         if period?.duration ?? 0 > max(10, 3 * Double(interval)) { load.lasting = load.running }
     }
 }
