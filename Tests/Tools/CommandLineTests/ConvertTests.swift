@@ -43,6 +43,22 @@ import Testing
         #expect(try after.lines.map(essence).sorted() == before.lines.map(essence).sorted())
     }
 
+    @Test(.timeLimit(.minutes(5))) func `a packet is written before the input ends`() async throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let (process, input) = (Process(), Pipe())
+        process.executableURL = URL(fileURLWithPath: Tool.path)
+        process.arguments = ["convert", "--raw", file.path, "-"]
+        process.standardInput = input
+        try process.run()
+        defer { process.terminate() }
+        let line =
+            #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#
+        try input.fileHandleForWriting.write(contentsOf: Data((line + "\n").utf8))
+        while (try? Data(contentsOf: file))?.count != 46 { try await Task.sleep(for: .milliseconds(20)) }
+        #expect(process.isRunning)
+    }
+
     @Test func `a packet can be written by hand`() async throws {
         let line =
             #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#

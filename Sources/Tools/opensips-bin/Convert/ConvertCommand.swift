@@ -38,29 +38,42 @@ struct ConvertCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
-        var failures = 0
-        var count = 0
-        let bytes = try convert(try PacketLines(path: input, catalogue: schemas.catalogue), &count, &failures)
-        let target = pcap ?? raw ?? "-"
-        // In a pipeline, the target may be the file that the previous command has failed to read.
-        if target != "-", count == 0, WholeFile(target).isFilled {
-            throw CommandFailure("no line became a packet, so \(target) is left as it was")
-        }
-        let file = try OutputFile(target)
-        try file.append(bytes)
-        try file.synchronise()
-        if failures > 0 { throw ExitCode(3) }
-    }
+    /// Packets are written when they have this many bytes, or when the input pauses.
+    private static let pieceSize = 256 << 10
 
-    private func convert(_ lines: PacketLines, _ count: inout Int, _ failures: inout Int) throws -> [UInt8] {
+    func run() throws {
+        let target = pcap ?? raw ?? "-"
+        let lines = try PacketLines(path: input, catalogue: schemas.catalogue)
         var options = CaptureFileWriter.Options()
         options.keepsNanoseconds = true
         var capture = CaptureFileWriter(options)
+        var failures = 0
+        // In a pipeline, the target may be the file that the previous command has failed to read, so it is opened late.
+        var file: OutputFile?
+        while let piece = try nextPiece(of: lines, &capture, &failures) {
+            file = try file ?? OutputFile(target)
+            try file?.append(piece)
+        }
+        if file == nil {
+            guard target == "-" || !WholeFile(target).isFilled else {
+                throw CommandFailure("no line became a packet, so \(target) is left as it was")
+            }
+            file = try OutputFile(target)
+            if pcap != nil { try file?.append(capture.takeBytes()) }
+        }
+        try file?.synchronise()
+        if failures > 0 { throw ExitCode(3) }
+    }
+
+    /// Returns the bytes of the next packets, or nil at the end of the input.
+    private func nextPiece(of lines: PacketLines, _ capture: inout CaptureFileWriter, _ failures: inout Int) throws
+        -> [UInt8]?
+    {
         var packets: [UInt8] = []
-        while true {
+        var size = 0
+        while size == 0 || size < Self.pieceSize && !lines.isDrained {
             do {
-                guard let packet = try lines.next() else { return pcap != nil ? capture.takeBytes() : packets }
+                guard let packet = try lines.next() else { break }
                 if pcap != nil {
                     do throws(CaptureError) {
                         try capture.append(packet.bytes.span.bytes, from: packet.origin)
@@ -70,11 +83,12 @@ struct ConvertCommand: ParsableCommand {
                 } else {
                     packets += packet.bytes
                 }
-                count += 1
+                size += packet.bytes.count
             } catch let problem as PacketLines.Problem {
                 failures += 1
                 Terminal.complain("\(problem)")
             }
         }
+        return size == 0 ? nil : pcap != nil ? capture.takeBytes() : packets
     }
 }

@@ -18,8 +18,8 @@ struct SendCommand: AsyncParsableCommand {
             The default subcommand is 'lines'. OpenSIPS accepts packets only from members of its cluster: use --as-member to join \
             it.
 
-            Exit status: 0 the receiver has handled all packets (over UDP: they were sent) or a signal ended the command, 1 the input could not be read or packets \
-            could not be sent, 2 wrong usage, 3 some packets were left out; the others were sent.
+            Exit status: 0 the receiver has read all packets (over UDP: they were sent) or a signal ended the command, 1 the \
+            input could not be read or packets could not be sent, 2 wrong usage, 3 some packets were left out; the others were sent.
             """,
         subcommands: [
             SendLinesCommand.self, SendContactCommand.self, SendProfileCommand.self, SendPipeCommand.self,
