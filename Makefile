@@ -134,8 +134,9 @@ fuzz-corpus: setup ## make the inputs in Fuzz/Corpus anew
 
 # The benchmarks append their ratios to this file.
 benchmark: export BENCHMARK_RATIOS := $(CURDIR)/.build/ratios
-benchmark: export BENCHMARK_PROTOBUF := 1
+benchmark: export BENCHMARK_PEERS := 1
 benchmark: release ## measure against plain C, and compare the ratios with those of Tests/Benchmarks/baseline.json
+	@./.ci/setup libzmq3-dev
 	@rm -f $(BENCHMARK_RATIOS)
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Tests/Benchmarks --product _agent-work
@@ -147,6 +148,7 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/counter-benchmark; $$own/bin-benchmarks $$tool; $$own/replica-benchmark; \
 	$$own/console-benchmark; $$own/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
+	$$built/stream-benchmark $$built/zmq-peer; \
 	if command -v tshark >/dev/null; then ./Tests/Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
 	./Tests/Benchmarks/event-clients $$tool; ./Tests/Benchmarks/mirror $$tool; ./Tests/Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; $$built/table-benchmark; \

@@ -33,9 +33,11 @@ let package = Package(
         ),
         .executableTarget(
             name: "message-benchmark",
-            dependencies: ["Measuring"] + products("BINWire", "BINMessages", "BINTransport"),
+            dependencies: ["Measuring"] + products("BINToolkit"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
+        .executableTarget(
+            name: "stream-benchmark", dependencies: ["CReference", "Measuring"] + products("BINToolkit")),
         .target(name: "RedisPeer"),
         .executableTarget(name: "table-benchmark", dependencies: ["Measuring", "RedisPeer"] + products("BINToolkit")),
         .executableTarget(name: "table-peer", dependencies: products("BINToolkit")),
@@ -48,15 +50,16 @@ let package = Package(
     ]
 )
 
-// Only 'make benchmark' sets this, because swift-protobuf takes minutes to build.
-let hasProtobuf = Context.environment["BENCHMARK_PROTOBUF"] != nil
+// Only 'make benchmark' sets this, because swift-protobuf takes minutes to build, and libzmq must be installed.
+let hasPeers = Context.environment["BENCHMARK_PEERS"] != nil
 // gRPC takes much longer still.
 let hasGRPC = Context.environment["BENCHMARK_GRPC"] != nil
 
-if hasProtobuf || hasGRPC {
+if hasPeers || hasGRPC {
     package.dependencies.append(.package(url: "https://github.com/apple/swift-protobuf", from: "1.30.0"))
 }
-if hasProtobuf {
+if hasPeers {
+    package.targets.append(.executableTarget(name: "zmq-peer", linkerSettings: [.linkedLibrary("zmq")]))
     package.targets.append(
         .executableTarget(
             name: "protobuf-benchmark",

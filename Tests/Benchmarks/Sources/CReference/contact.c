@@ -39,10 +39,10 @@ uint64_t c_decode_rounds(const char *bytes, int size, size_t rounds) {
         c_contact contact;
         if (c_decode_contact(bytes, size, &contact) < 0) return 0;
         c_keep(&contact);
-#define TOUCH(name) sum += touch(&contact.name);
-        C_EACH_TEXT(TOUCH)
-        sum += contact.id + contact.expires + contact.last_modified + (uint32_t)contact.q + (uint32_t)contact.cseq;
-        sum += (uint64_t)(uint32_t)contact.flags + (uint32_t)contact.methods + (uint32_t)contact.match_mode;
+        sum += touch(&contact.domain) + touch(&contact.aor) + touch(&contact.contact) + touch(&contact.callid);
+        sum += touch(&contact.user_agent) + touch(&contact.path) + touch(&contact.attr);
+        sum += touch(&contact.received) + touch(&contact.instance) + touch(&contact.sock);
+        sum += contact.expires + contact.last_modified + (uint32_t)(contact.q + contact.cseq);
     }
     return sum;
 }
@@ -79,25 +79,13 @@ uint64_t c_value_rounds(const char *bytes, int size, size_t rounds) {
     return sum;
 }
 
-/* Copies a text that is not empty into a string of its own, and frees that again. Returns its length. */
-C_INLINE uint64_t use_as_string(const c_text *text) {
-    size_t length = (size_t)text->length;
-    char *string = length > 0 ? malloc(length + 1) : NULL;
-    if (!string) return 0;
-    memcpy(string, text->start, length);
-    string[length] = 0;
-    c_keep(string);
-    free(string);
-    return length;
-}
-
 uint64_t c_string_rounds(const char *bytes, int size, size_t rounds) {
     uint64_t sum = 0;
     for (size_t round = 0; round < rounds; round++) {
         c_contact contact;
         if (c_decode_contact(bytes, size, &contact) < 0) return 0;
         c_keep(&contact);
-#define USE(name) sum += use_as_string(&contact.name);
+#define USE(name) sum += c_use_as_string(&contact.name);
         C_EACH_TEXT(USE)
     }
     return sum;

@@ -20,6 +20,7 @@ C_INLINE int c_decode_contact(const char *bytes, int size, c_contact *contact) {
     c_text capability;
     int32_t type, cluster, source, destination;
     if (c_open(&packet, bytes, size, &capability, &type) < 0) return C_ERROR;
+    if (type != 3 || !c_is_of(&packet, &capability, "usrloc-contact-repl", 5)) return C_ERROR;
     if (c_pop_text(&packet, &contact->domain) < 0) return C_ERROR;
     if (c_pop_text(&packet, &contact->aor) < 0) return C_ERROR;
     if (c_pop_text(&packet, &contact->contact) < 0) return C_ERROR;

@@ -88,6 +88,17 @@ uint64_t c_decode_counters(const char *bytes, int size, int is_pipe, size_t roun
     return sum;
 }
 
+uint64_t c_string_counters(const char *bytes, int size, int is_pipe, size_t rounds) {
+    uint64_t sum = 0;
+    for (size_t round = 0; round < rounds; round++) {
+        if (decode(bytes, size, is_pipe, &message) < 0) return 0;
+        for (int index = 0; index < message.count; index++) {
+            sum += c_use_as_string(&message.records[index].name) + c_use_as_string(&message.records[index].value);
+        }
+    }
+    return sum;
+}
+
 uint64_t c_encode_counters(const char *bytes, int size, int is_pipe, size_t rounds) {
     uint64_t sum = 0;
     if (decode(bytes, size, is_pipe, &message) < 0) return 0;

@@ -3,6 +3,7 @@
 
 #include "creference.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Reads and writes the fields of packets. Each function checks the bounds, and is inlined like its counterpart in Swift. */
@@ -35,6 +36,12 @@ C_INLINE int c_open(c_packet *packet, const char *bytes, int size, c_text *capab
     return C_OK;
 }
 
+/* Returns whether an opened packet has a capability and a version. */
+C_INLINE int c_is_of(const c_packet *packet, const c_text *capability, const char *name, int16_t version) {
+    return (size_t)capability->length == strlen(name) && memcmp(capability->start, name, strlen(name)) == 0
+        && memcmp(packet->start + 8, &version, sizeof version) == 0;
+}
+
 C_INLINE int c_pop(c_packet *packet, void *value, int size) {
     if (packet->end - packet->front < size) return C_ERROR;
     memcpy(value, packet->front, (size_t)size);
@@ -57,6 +64,18 @@ C_INLINE int c_pop_value(c_packet *packet, void *value, int size) {
     uint16_t length;
     if (c_pop(packet, &length, sizeof length) != C_OK || length != size) return C_ERROR;
     return c_pop(packet, value, size);
+}
+
+/* Copies a text that is not empty into a string of its own, and frees that again. Returns its length. */
+C_INLINE uint64_t c_use_as_string(const c_text *text) {
+    size_t length = (size_t)text->length;
+    char *string = length > 0 ? malloc(length + 1) : NULL;
+    if (!string) return 0;
+    memcpy(string, text->start, length);
+    string[length] = 0;
+    c_keep(string);
+    free(string);
+    return length;
 }
 
 C_INLINE int c_create(c_packet *packet, char *buffer, int capacity, const c_text *capability, int16_t version, int32_t type) {

@@ -170,3 +170,25 @@ int c_tcp_send_fragments(const c_stamped *packet, uint16_t port, int connections
     }
     return 0;
 }
+
+int c_tcp_ask(uint16_t port, int size, uint64_t count, double *seconds) {
+    static char buffer[BUFFER];
+    int fd, error = c_dial(port, &fd);
+    if (error) return error;
+    double began = now();
+    for (uint64_t number = 0; number < count; number++) {
+        if ((error = c_write_all(fd, buffer, (size_t)size))) return error;
+        if (recv(fd, buffer, (size_t)size, MSG_WAITALL) != size) return EPROTO;
+    }
+    *seconds = now() - began;
+    return close(fd) == 0 ? 0 : errno;
+}
+
+int c_tcp_echo(int listener) {
+    static char buffer[BUFFER];
+    int on = 1, error = 0, fd = accept(listener, NULL, NULL);
+    if (fd < 0) return errno;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    for (ssize_t size; !error && (size = read(fd, buffer, BUFFER)) > 0;) error = c_write_all(fd, buffer, (size_t)size);
+    return error;
+}

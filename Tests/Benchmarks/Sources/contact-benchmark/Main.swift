@@ -1,20 +1,18 @@
 import CReference
 import Measuring
 
-/// Compares work on one contact with plain C.
+/// Compares the calls of the guide for one contact with plain C.
 @main
 struct ContactBenchmark {
     static func main() throws {
-        let packet = try ContactPacket()
-        let replication = try ReplicationBenchmark(packet)
-        let bytes = packet.bytes
+        let bytes = try ContactPacket().bytes
+        let calls = try ContactCalls(bytes)
         [
-            Work("decode and touch every field", packet.decode, bytes.inC(c_decode_rounds)),
-            Work("encode", packet.encode, bytes.inC(c_encode_rounds)),
-            Work("consume: packet to value", replication.consume, bytes.inC(c_value_rounds)),
-            Work("consume, and read each text as a string", replication.consumeStrings, bytes.inC(c_string_rounds)),
-            Work("produce: value to packet", replication.produce, bytes.inC(c_encode_rounds)),
-            Work("produce from strings: a new value for each packet", replication.compose, bytes.inC(c_compose_rounds)),
+            Work("read a contact, borrowed", calls.borrow, bytes.inC(c_decode_rounds)),
+            Work("read a contact as a value", calls.consume, bytes.inC(c_value_rounds)),
+            Work("read a contact as a value, and each text", calls.consumeStrings, bytes.inC(c_string_rounds)),
+            Work("write a contact", calls.produce, bytes.inC(c_encode_rounds)),
+            Work("make a contact from strings, and write it", calls.compose, bytes.inC(c_compose_rounds)),
         ].run(title: "contact insert of \(bytes.count) bytes", rounds: 5000)
     }
 }

@@ -1,7 +1,4 @@
-import BINMessages
-import BINTransport
-import BINWire
-import Logging
+import BINToolkit
 import Measuring
 
 #if canImport(Darwin)
@@ -32,7 +29,7 @@ enum Roles {
                 tariff.prefix = "49\(number)"
                 tariff.cents = number
                 tariff.carriers = ["blue", "green"]
-                try await connection.send(tariff.packet())
+                try await connection.send(tariff)
             }
         }
     }

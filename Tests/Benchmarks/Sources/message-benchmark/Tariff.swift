@@ -1,4 +1,4 @@
-import BINMessages
+import BINToolkit
 
 /// The message of Guides/packets.md. `grpc-peer` has the same fields in tariff.proto.
 struct Tariff: CustomMessage {

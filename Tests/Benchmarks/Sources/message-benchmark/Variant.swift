@@ -1,4 +1,4 @@
-import BINTransport
+import BINToolkit
 
 /// A way to configure the sender.
 struct Variant: Sendable {

@@ -13,7 +13,7 @@ typedef struct {
 
 /* contact.c: works on a contact insert `rounds` times. Each function returns 0 only if it failed. */
 
-/* Decodes the packet in place, and reads each field. */
+/* Decodes the packet in place, and reads the fields that a borrowed contact has. */
 uint64_t c_decode_rounds(const char *bytes, int size, size_t rounds);
 uint64_t c_encode_rounds(const char *bytes, int size, size_t rounds);
 /* Decodes the packet into a value that owns a copy of its texts. */
@@ -29,6 +29,8 @@ uint64_t c_compose_rounds(const char *bytes, int size, size_t rounds);
 enum { C_PEERS = 3 };
 
 uint64_t c_decode_counters(const char *bytes, int size, int is_pipe, size_t rounds);
+/* Also copies each text into a string. */
+uint64_t c_string_counters(const char *bytes, int size, int is_pipe, size_t rounds);
 uint64_t c_encode_counters(const char *bytes, int size, int is_pipe, size_t rounds);
 uint64_t c_apply_counters(const char *bytes, int size, int is_pipe, size_t rounds);
 
@@ -68,6 +70,10 @@ int c_dial(uint16_t port, int *socket_out);
 int c_write_all(int fd, const char *bytes, size_t count);
 int c_tcp_send(const c_stamped *packet, uint16_t port, uint64_t count);
 int c_tcp_receive(const c_stamped *packet, int listener, uint64_t count, c_received *result);
+/* Sends `size` bytes `count` times, each after the former ones have come back. */
+int c_tcp_ask(uint16_t port, int size, uint64_t count, double *seconds);
+/* Sends back what one connection brings, until that ends. */
+int c_tcp_echo(int listener);
 /* Opens `connections` connections and sends `count` packets on each, in random order and in pieces of random length. */
 int c_tcp_send_fragments(const c_stamped *packet, uint16_t port, int connections, uint64_t count, uint64_t seed);
 /* Sends at most `per_second` datagrams per second, `batch` of them per system call. */
