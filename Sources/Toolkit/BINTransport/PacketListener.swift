@@ -63,7 +63,7 @@ public struct PacketListener: Service {
 
     public var counters: TransportCounters { socket.counters }
 
-    /// The packets without copies, and with their connections. Use this and ``run()`` instead of ``receive(_:)``.
+    /// The packets without copies, and with their connections. Use this and ``run()`` instead of `receive`.
     public var packets: PacketInbox { socket.packets }
 
     /// Calls `body` with each packet, until `body` throws, the task is cancelled or ``close()`` has taken effect.
@@ -173,7 +173,7 @@ public struct PacketListener: Service {
         logger.warning("the consumer has ended before its last packets", metadata: ["lost": "\(count)"])
     }
 
-    /// Accepts packets until the listener is closed. A `ServiceGroup` can call this, and another service ``receive(_:)``.
+    /// Accepts packets until the listener is closed. A `ServiceGroup` can call this, and another service `receive`.
     public func run() async throws {
         try await serveUntilShutdown()
         // A group takes a service that ends before its turn for a failed one.
@@ -193,7 +193,7 @@ public struct PacketListener: Service {
         try await socket.serve()
     }
 
-    /// Stops listening. ``receive(_:)`` still delivers what senders have written, for at most ``Configuration/drainTimeout``.
+    /// Stops listening. `receive` still delivers what senders have written, for at most ``Configuration/drainTimeout``.
     /// It then returns, or throws if packets are left that no sender will repeat.
     public func close() {
         phase.noteClosing()

@@ -127,7 +127,7 @@ extension CustomMessage {
     @inlinable
     public init?(packet: [UInt8]) throws { unsafe try self.init(packet: packet.span.bytes) }
 
-    /// Decodes a borrowed packet, like ``init(packet:)-([UInt8])``. The message does not refer to it.
+    /// Decodes a borrowed packet, like the one for an array. The message does not refer to it.
     @inlinable
     public init?(packet: RawSpan) throws {
         try Self.checkDeclaration()

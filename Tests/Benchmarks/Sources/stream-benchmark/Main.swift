@@ -43,7 +43,8 @@ struct StreamBenchmark {
         }
         print("packets of \(size) bytes over TCP")
         for (way, seconds) in zip(ways, best) {
-            print("    \(way.name)  \(decimals(seconds * 1e9)) ns, \(decimals(best[0] / seconds)) times the rate of libzmq")
+            let rate = decimals(best[0] / seconds)
+            print("    \(way.name)  \(decimals(seconds * 1e9)) ns, \(rate) times the rate of libzmq")
             if way.program == own { note("\(size) bytes over TCP, \(way.name), beside libzmq", seconds / best[0]) }
         }
     }

@@ -11,7 +11,7 @@ public import BINWire
 ///
 /// If a packet cannot be decoded to its last byte, the consumer throws an error with the field and its offset, and
 /// reports no event. It also refuses texts that are not UTF-8, and values that no receiver may use (Spec/receiver.md,
-/// RX-30, RX-37). For high rates, ``forEach(in:_:)`` reads contacts and counters without making values.
+/// RX-30, RX-37). For high rates, `forEach(in:_:)` reads contacts and counters without making values.
 ///
 /// If ``release`` is nil, the consumer derives the release of each sender from its packets (``Interpreter``). That
 /// costs several times as much, and the first packets of a sender may be misread. The consumer does not check whether
@@ -99,7 +99,7 @@ public struct ReplicationConsumer: Sendable {
         return true
     }
 
-    /// Returns the events of a packet that ``forEach(in:_:)`` cannot read in place.
+    /// Returns the events of a packet that `forEach(in:_:)` cannot read in place.
     mutating func events(keepingAllBytesOf packet: RawSpan) throws(DecodingFailure) -> [ReplicationEvent] {
         let former = exchange(&keepsAllBytes, with: true)
         defer { keepsAllBytes = former }

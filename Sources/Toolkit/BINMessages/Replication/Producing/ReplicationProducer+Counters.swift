@@ -18,7 +18,7 @@ extension ReplicationProducer {
         try profileCounts(Array(counts))
     }
 
-    /// Like ``profileCounts(_:)``, but passes each packet to `body`. If an error occurs, `body` may already have
+    /// Like `profileCounts(_:)`, but passes each packet to `body`. If an error occurs, `body` may already have
     /// received some packets.
     public mutating func profileCounts(
         _ counts: [ProfileCount], _ body: (RawSpan) -> Void
@@ -58,7 +58,7 @@ extension ReplicationProducer {
         try pipeCounts(Array(pipes))
     }
 
-    /// Like ``pipeCounts(_:)``, but passes each packet to `body`. If an error occurs, `body` may already have received
+    /// Like `pipeCounts(_:)`, but passes each packet to `body`. If an error occurs, `body` may already have received
     /// some packets.
     public mutating func pipeCounts(_ pipes: [PipeCount], _ body: (RawSpan) -> Void) throws(ProductionFailure) {
         guard let layout = layouts.pipe else { throw .notInRelease("rate-limit pipes", release) }

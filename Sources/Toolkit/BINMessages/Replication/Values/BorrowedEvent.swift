@@ -3,7 +3,7 @@ public import BINWire
 // These types hold the addresses of decoded fields, because copying them would cost more than decoding. That is safe: they cannot
 // escape the closure for which ReplicationConsumer+Borrowing.swift has taken the addresses.
 
-/// A ``ReplicationEvent`` that borrows its packet. It is valid only inside ``ReplicationConsumer/forEach(in:_:)-(RawSpan,_)``.
+/// A ``ReplicationEvent`` that borrows its packet. It is valid only inside `ReplicationConsumer.forEach`.
 @safe public struct BorrowedEvent: ~Escapable {
     public enum Change: ~Escapable {
         case contactInserted(BorrowedContact)
