@@ -53,7 +53,11 @@ private func compareForms(
     var lent: [EventOutline] = []
     let isLent = (try? borrowing.forEach(in: packet) { lent.append(EventOutline($0)) }) != nil
     try require(isLent || lent.isEmpty, "a refused packet has events")
-    guard let events = try? keeping.events(of: packet.array) else { return }
+    guard let events = try? keeping.events(of: packet.array) else {
+        // Only values refuse texts that are not UTF-8. That breaks a sync, which both consumers must then know.
+        borrowing = keeping
+        return
+    }
     try require(isLent && lent == events.flatMap(EventOutline.all), "\(events) were lent as \(lent)")
 }
 
