@@ -85,7 +85,7 @@ package struct ListedRecord: Sendable {
     /// The record as JSON. An id can exceed 2⁵³, so it also comes as a text, whose name ends with `Text`.
     package var object: JSONValue {
         guard let id else { return .verbatim(storedText) }
-        let output = OutputBuffer(descriptor: -1, flushThreshold: 512)
+        let output = OutputBuffer(descriptor: -1, flushThreshold: 1024)
         writeObject(to: output)
         output.truncate(to: output.count - 1)
         FieldJSON(output).appendDigitsAsText(of: id)

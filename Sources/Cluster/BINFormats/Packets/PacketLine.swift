@@ -20,6 +20,19 @@ package struct PacketLine: Sendable {
     /// The size in bytes.
     package var size: Int
 
+    /// The part of a line that many packets have in common.
+    struct Heading: Hashable {
+        let source, destination: IPEndpoint
+        let sender, receiver: String?
+        let capability, message: String
+    }
+
+    var heading: Heading {
+        Heading(
+            source: source, destination: destination, sender: sender, receiver: receiver, capability: capability,
+            message: message)
+    }
+
     package init(
         _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, from origin: PacketOrigin
     ) {
@@ -59,17 +72,20 @@ package struct NodeAddresses: Sendable {
 
     package init() {}
 
-    /// Learns from PING and PONG packets, because other nodes never forward them.
-    package mutating func learn(_ description: PacketDescription, from origin: PacketOrigin) {
+    /// Learns from PING and PONG packets, because other nodes never forward them. Returns whether anything was new.
+    mutating func learn(_ description: PacketDescription, from origin: PacketOrigin) -> Bool {
         guard case .node(_, let node) = description.sender, [.ping, .pong].contains(description.candidate?.kind) else {
-            return
+            return false
         }
         let address = origin.source.address
         if let known = nodes[address] {
-            if known != node { nodes[address] = .some(nil) }
-        } else if nodes.count < NodeAddresses.limit {
+            guard known != nil, known != node else { return false }
+            nodes[address] = .some(nil)
+        } else {
+            guard nodes.count < NodeAddresses.limit else { return false }
             nodes[address] = node
         }
+        return true
     }
 
     package func node(at endpoint: IPEndpoint) -> String? { (nodes[endpoint.address] ?? nil).map { "\($0)" } }

@@ -8,11 +8,11 @@ package struct PacketSummary {
     package enum Form {
         case value
         /// The value after a label.
-        case label(StaticString)
+        case label(String)
         /// The text stands for the value 1. Other values are not shown.
-        case flag(StaticString)
+        case flag(String)
         /// The time until or since the value, after a verb in the present or in the past tense.
-        case time(StaticString, StaticString)
+        case time(String, String)
     }
 
     /// The fields that are shown, the most important first.
@@ -45,7 +45,9 @@ package struct PacketSummary {
     }
 
     private let time: CaptureTime
-    private var phrases: [(rank: Int, text: String)] = []
+    private var phrases: [String] = []
+    /// The rank of each phrase, in ascending order.
+    private var order: [Int] = []
 
     /// Returns the phrases for a packet, the most important first. They contain no control characters.
     /// - Parameter time: the time at which the packet was sent.
@@ -56,11 +58,21 @@ package struct PacketSummary {
         if description.candidate?.isCustom == true { return summary.allFields(of: description, bytes) }
         summary.addFields(of: description, bytes)
         summary.add(packets: description.packets)
-        // Fields of the same rank stay in wire order.
-        return summary.phrases.sorted { $0.rank < $1.rank }.map(\.text)
+        return summary.phrases
     }
 
-    private init(time: CaptureTime) { self.time = time }
+    private init(time: CaptureTime) {
+        self.time = time
+        phrases.reserveCapacity(8)
+        order.reserveCapacity(8)
+    }
+
+    /// Fields of the same rank stay in wire order.
+    private mutating func add(_ phrase: String, rank: Int) {
+        let index = order.lastIndex { $0 <= rank }.map { $0 + 1 } ?? 0
+        phrases.insert(phrase, at: index)
+        order.insert(rank, at: index)
+    }
 
     private static func rank(of name: StaticString) -> Int? {
         guard name.utf8CodeUnitCount < ranks.count else { return nil }
@@ -130,7 +142,7 @@ package struct PacketSummary {
             }
         }
         if !unsynced.isEmpty {
-            phrases.append((PacketSummary.rankOfLists, "not synced: " + unsynced.joined(separator: ", ")))
+            add("not synced: " + unsynced.joined(separator: ", "), rank: PacketSummary.rankOfLists)
         }
     }
 
@@ -144,10 +156,10 @@ package struct PacketSummary {
         case .label(let label):
             let value = value(node, bytes)
             phrase = value.isEmpty ? "" : "\(label) \(value)"
-        case .flag(let text): phrase = node.value == 1 ? text.description : ""
+        case .flag(let text): phrase = node.value == 1 ? text : ""
         case .time(let present, let past): phrase = relative(node, present, past)
         }
-        if !phrase.isEmpty { phrases.append((rank, phrase)) }
+        if !phrase.isEmpty { add(phrase, rank: rank) }
     }
 
     /// Adds the name, the id or the counter of a list element.
@@ -180,7 +192,7 @@ package struct PacketSummary {
             case ...PacketSummary.shownElements: "\(name): \(elements)"
             default: "\(list.count) \(name): \(elements), …"
             }
-        phrases.append((PacketSummary.rankOfLists, phrase))
+        add(phrase, rank: PacketSummary.rankOfLists)
     }
 
     /// Adds the message names of the first packets in an envelope.
@@ -222,7 +234,7 @@ package struct PacketSummary {
     }
 
     /// Returns a phrase such as `expires in 59 min` or `expired 5 s ago`; an empty one if the field does not tell a time.
-    private func relative(_ node: FieldNode, _ present: StaticString, _ past: StaticString) -> String {
+    private func relative(_ node: FieldNode, _ present: String, _ past: String) -> String {
         let now = time.nanosecondsSinceEpoch / 1_000_000_000
         switch node.meaning {
         case .unixTime where node.value > 10:
@@ -230,7 +242,7 @@ package struct PacketSummary {
             if overflow { return "" }
             let interval = PacketSummary.interval(seconds.magnitude)
             return seconds < 0 ? "\(past) \(interval) ago" : "\(present) in \(interval)"
-        case .unixTime: return node.value == 0 ? "never \(present)" : past.description
+        case .unixTime: return node.value == 0 ? "never \(present)" : past
         case .seconds where node.value > 0: return "\(present) in \(PacketSummary.interval(node.value.magnitude))"
         default: return ""
         }

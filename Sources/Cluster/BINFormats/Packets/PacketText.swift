@@ -34,7 +34,7 @@ package final class PacketText {
 
     /// Learns the ids of nodes from a packet. Call it for every packet, also for those that are not printed.
     package func learn(_ description: PacketDescription, from origin: PacketOrigin) {
-        columns.nodes.learn(description, from: origin)
+        columns.learn(description, from: origin)
     }
 
     /// Prints a packet. Lines without details appear with the next call of ``flush()``.

@@ -113,7 +113,7 @@ struct PacketBrowser {
             else { return body(nil, description, bytes, entry) }
             interpreter.interpret(bytes, header, from: entry.origin.source.address, into: &description)
             if number >= nextUnknown {
-                layout.nodes.learn(description, from: entry.origin)
+                layout.learn(description, from: entry.origin)
                 nextUnknown = number + 1
             }
             return body(header, description, bytes, entry)
