@@ -178,19 +178,10 @@ extension ClusterObserver {
     mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {
         guard let message = decode(PipeCounters.self, packet, context) else { return }
         noteReport(of: CapabilityName.pipes, hasCounts: message.pipes.contains { $0.counter > 0 }, packet, context)
+        let link = NodePair(context.node, packet.routing?.destination ?? 0)
         for pipe in message.pipes {
-            guard let name = pipe.name.name(in: packet.bytes),
-                pipes.count < ClusterObserver.limit || pipes[name] != nil
-            else { continue }
-            let reported = ObservedCluster.PipeLimit(limit: pipe.limit, since: context.time, lastReport: context.time)
-            func update(_ known: inout ObservedCluster.PipeLimit) {
-                if known.limit == reported.limit { known.lastReport = reported.lastReport } else { known = reported }
-            }
-            update(&pipes[name, default: [:]][context.node, default: reported])
-            let algorithm = PipeAlgorithm(rawValue: pipe.algorithm)?.scriptName ?? "none"
-            settings.note(algorithm, of: .pipe(name), on: context.node, at: context.time)
-            pipeLoads.note(
-                pipe, named: name, NodePair(context.node, packet.routing?.destination ?? 0), at: context.time)
+            guard let name = pipe.name.name(in: packet.bytes) else { continue }
+            pipes.note(pipe, named: name, link, at: context.time)
         }
     }
 
@@ -256,6 +247,7 @@ extension ClusterObserver {
         nodes[node]?.aors = ObservedCluster.AoRFormats()
         nodes[node]?.dialogSockets = [:]
         settings.forget(node)
+        pipes.forgetAlgorithms(of: node)
         calls.forgetUntagged(of: node)
     }
 }

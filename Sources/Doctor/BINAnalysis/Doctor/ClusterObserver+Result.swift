@@ -32,7 +32,7 @@ extension ClusterObserver {
         cluster.syncs = syncs.sorted { ($0.key.requester, $0.key.capability) < ($1.key.requester, $1.key.capability) }
             .map(\.value)
         cluster.tags = tags
-        cluster.pipes = pipes
+        cluster.pipes = pipes.limits
         cluster.prematureRemovals = registrations?.removals ?? []
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
@@ -41,8 +41,8 @@ extension ClusterObserver {
         cluster.coverage = coverage(directory)
         (cluster.sharedIDs, cluster.translations, cluster.owners) = (claims.shared, claims.translations, owners)
         cluster.unansweredRoutes = unansweredRoutes(directory, at: end)
-        (cluster.calls, cluster.pipeLoads, cluster.gateways) = (calls, pipeLoads, gateways)
-        cluster.settings = settings
+        (cluster.calls, cluster.overloadedPipes, cluster.gateways) = (calls, pipes.overloads, gateways)
+        cluster.settings = pipes.addingAlgorithms(to: settings)
         return cluster
     }
 

@@ -85,13 +85,12 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var described: [Int32: IPAddress?] = [:]
     var syncs: [SyncKey: ObservedCluster.Sync] = [:]
     var tags: [String: [ObservedCluster.TagAnnouncement]] = [:]
-    var pipes: [String: [Int32: ObservedCluster.PipeLimit]] = [:]
+    var pipes = ReportedPipes()
     /// The tracker of premature removals; nil if the caller does not report them.
     var registrations: RecentRegistrations? = RecentRegistrations()
     var broadcasts = BroadcastTracker()
     var claims = IDClaims()
     var calls = CallCounts()
-    var pipeLoads = PipeLoads()
     var gateways = GatewayStates()
     var settings = NodeSettings()
     var owners = ContactOwners()

@@ -39,7 +39,11 @@ struct NodeSettings: Sendable {
         guard
             values[subject].map({ $0.count < 64 && $0[node]?.count ?? 0 < 8 }) ?? (values.count < ClusterObserver.limit)
         else { return }
-        values[subject, default: SmallTable()][node, default: SmallTable()][value] = Attempts(at: time)
+        set(value, of: subject, on: node, Attempts(at: time))
+    }
+
+    mutating func set(_ value: String, of subject: Subject, on node: Int32, _ signs: Attempts) {
+        values[subject, default: SmallTable()][node, default: SmallTable()][value] = signs
     }
 
     mutating func forget(_ node: Int32) {

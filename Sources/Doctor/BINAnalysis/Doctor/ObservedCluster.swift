@@ -214,7 +214,7 @@ public struct ObservedCluster: Sendable {
     var coverage = Coverage()
     var sharedIDs: [IDClaims.SharedID] = []
     var calls = CallCounts()
-    var pipeLoads = PipeLoads()
+    var overloadedPipes: [(name: String, overload: PipeLoad.Overload)] = []
     var gateways = GatewayStates()
     var settings = NodeSettings()
     var owners = ContactOwners()

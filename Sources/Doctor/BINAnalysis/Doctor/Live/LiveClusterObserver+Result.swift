@@ -15,9 +15,10 @@ extension LiveClusterObserver {
         cluster.roles = packets.roles.dictionary
         // While a named node runs, its packets show whether it is a guest.
         for id in namedNodes where !(nodes[id]?.isRunning(at: now) ?? false) { cluster.roles[id] = .server }
-        cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }
-        (cluster.pipeLoads, cluster.gateways, cluster.calls) = (packets.pipeLoads, packets.gateways, packets.calls)
-        (cluster.settings, cluster.owners) = (packets.settings, packets.owners)
+        cluster.pipes = packets.pipes.limits.mapValues { $0.filter { $0.key != node } }
+        cluster.overloadedPipes = packets.pipes.overloads
+        (cluster.gateways, cluster.calls) = (packets.gateways, packets.calls)
+        (cluster.settings, cluster.owners) = (packets.pipes.addingAlgorithms(to: packets.settings), packets.owners)
         cluster.prematureRemovals = packets.registrations?.removals ?? []
         // An agent reads all records of its server. Otherwise, a record counts for a while after its latest packet.
         cluster.unusualRecords = live.unusualRecords

@@ -13,7 +13,7 @@ extension DiagnosticRule {
             Raise the limit, or give each node a pipe of its own with a share of it.
             """
     ) { cluster in
-        cluster.pipeLoads.overloads.map { name, overload in
+        cluster.overloadedPipes.map { name, overload in
             Finding(
                 .fullPipe, overload.isStarved ? .critical : .notice, Finding.Place(capability: CapabilityName.pipes),
                 since: overload.period.first,
