@@ -22,71 +22,6 @@ package struct PacketFilter: Sendable {
         package let description: String
     }
 
-    private enum Comparison: String, CaseIterable {
-        case notEqual = "!="
-        case atLeast = ">="
-        case atMost = "<="
-        case same = "=="
-        case equal = "="
-        case contains = "~"
-        case less = "<"
-        case greater = ">"
-    }
-
-    /// The keys that do not name a field.
-    private enum PacketKey: String, CaseIterable {
-        case capability, message, type, version, layout, length, node, cluster, source, destination, time
-    }
-
-    private final class Term: Sendable {
-        let key: String
-        let packetKey: PacketKey?
-        private let keyBytes: [UInt8]
-        /// Whether the term also concerns the Call-ID of a forwarded SIP message.
-        let isCallID: Bool
-        let comparison: Comparison
-        let alternatives: [[UInt8]]
-        /// The value as a number. Times are in nanoseconds for the key `time`, otherwise in seconds.
-        let number: Int64?
-        /// The clock, if the value is a time of day.
-        let clock: WallClock?
-        /// The alternatives as numbers, dates or UUIDs, for each such form that a field of this name has.
-        let values: [FieldForm: [FormValue]]
-        /// The same term with normalised values (``PacketFilter/normalised(_:)``), if they name messages.
-        let normalised: Term?
-        /// Whether a number that differs from ``number`` can match by its digits.
-        let matchesDigits: Bool
-
-        init(
-            key: String, comparison: Comparison, alternatives: [String], number: Int64?, clock: WallClock? = nil,
-            values: [FieldForm: [FormValue]] = [:], isNormalised: Bool = false
-        ) {
-            self.key = key
-            self.comparison = comparison
-            self.alternatives = alternatives.map { Array($0.utf8) }
-            self.number = number
-            self.clock = clock
-            self.values = values
-            packetKey = PacketKey(rawValue: key)
-            keyBytes = Array(key.utf8)
-            isCallID = key == "callid"
-            matchesDigits = comparison == .contains || alternatives != number.map { ["\($0)"] }
-            let names = alternatives.map(PacketFilter.normalised)
-            normalised =
-                key == "message" && !isNormalised
-                ? Term(key: key, comparison: comparison, alternatives: names, number: number, isNormalised: true) : nil
-        }
-
-        /// Returns whether the key is the normalised form of a name.
-        func names(_ name: StaticString) -> Bool {
-            name.withUTF8Buffer { bytes in
-                if PacketFilter.normalised(ascii: bytes).elementsEqual(keyBytes) { return true }
-                let isASCII = bytes.reduce(0, |) < 0x80
-                return !isASCII && PacketFilter.normalised(name.description) == key
-            }
-        }
-    }
-
     private indirect enum Expression: Sendable {
         case term(Term)
         case not(Expression)
@@ -114,6 +49,8 @@ package struct PacketFilter: Sendable {
         let texts: Set<String>
         /// The normalised names of the fields that are times.
         let times: Set<String>
+        /// The normalised names of the numbers that each key can have, such as `taildrop`.
+        let words: [String: [String]]
 
         static let declared = Keys(Catalogue.declared.candidates)
 
@@ -136,6 +73,7 @@ package struct PacketFilter: Sendable {
                 .subtracting(["capability", "message", "layout", "time"])
                 .union(Set(["version", "length", "node", "source", "destination"]).subtracting(hiding))
             times = Set(named.filter { $1.contains { $0.meaning == .unixTime } }.keys + ["time"])
+            words = named.mapValues { $0.flatMap { $0.meaning.numberNames?.names ?? [] }.map(PacketFilter.normalised) }
             texts = Set(named.filter { $1.allSatisfy(\.isNeverNumber) }.keys + ["capability", "message", "layout"])
         }
     }
@@ -271,9 +209,11 @@ package struct PacketFilter: Sendable {
                         "in the filter '\(text)', '\(value)' is neither a number nor a time such as 12:01:56 or 2026-11-22 12:01:56"
                 )
             }
-            if keys.numbers.contains(key), number == nil,
-                let word = alternatives.first(where: { !$0.allSatisfy { $0.isNumber || "*-".contains($0) } })
-            {
+            func isNumber(_ word: String) -> Bool {
+                word.allSatisfy { $0.isNumber || "*-".contains($0) }
+                    || keys.words[key]?.contains(normalised(word)) == true
+            }
+            if keys.numbers.contains(key), number == nil, let word = alternatives.first(where: { !isNumber($0) }) {
                 throw SyntaxError(
                     description: "in the filter '\(text)', '\(name)' is a whole number, but '\(word)' is not")
             }
@@ -295,7 +235,7 @@ package struct PacketFilter: Sendable {
         return String(decoding: Array(normalised(ascii: name.utf8)), as: UTF8.self)
     }
 
-    private static func normalised(ascii name: some Sequence<UInt8>) -> some Sequence<UInt8> {
+    static func normalised(ascii name: some Sequence<UInt8>) -> some Sequence<UInt8> {
         name.lazy.filter { $0 != UInt8(ascii: "-") && $0 != UInt8(ascii: "_") }
             .map { (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains($0) ? $0 | 0x20 : $0 }
     }
@@ -332,7 +272,7 @@ package struct PacketFilter: Sendable {
         // A user's field hides a key of packets with the same name, such as `destination`.
         if description.candidate?.isCustom == true, term.packetKey != .time {
             let fields = description.nodes.filter {
-                ($0.isField || $0.form != .plain) && term.names($0.name)
+                ($0.isField || $0.form != .plain) && term.concerns($0.name)
             }
             if !fields.isEmpty { return fields.contains { matches(term, custom: $0, bytes, description) } }
         }
@@ -343,10 +283,7 @@ package struct PacketFilter: Sendable {
         case .capability:
             if matches(term, bytes.extracting(Int(header.capability.offset)..<header.typeOffset)) { return true }
         case .message:
-            if let message = description.message?.description {
-                if matches(term, text: message) { return true }
-                if let term = term.normalised, matches(term, text: PacketFilter.normalised(message)) { return true }
-            }
+            if let message = description.message?.description, matches(term, name: message) { return true }
         case .type: if matches(term, number: Int64(header.type)) { return true }
         case .version: return header.hasVersion && matches(term, number: Int64(header.version))
         case .layout: return description.layout.map { matches(term, text: $0) } ?? false
@@ -368,7 +305,7 @@ package struct PacketFilter: Sendable {
     }
 
     private func isNamed(_ node: FieldNode, _ term: Term) -> Bool {
-        if term.names(node.name) { return true }
+        if term.concerns(node.name) { return true }
         return term.packetKey == .cluster && PacketFilter.normalised(node.name.description) == "clusterid"
     }
 
@@ -424,6 +361,9 @@ package struct PacketFilter: Sendable {
             {
                 return true
             }
+            if term.number == nil, let name = node.meaning.name(of: node.value), matches(term, name: name) {
+                return true
+            }
             guard node.isUnsigned, node.value < 0 else { return matches(term, number: node.value) }
             return [.greater, .atLeast].contains(term.comparison)
                 || matches(term, text: "\(UInt64(bitPattern: node.value))")
@@ -442,10 +382,17 @@ package struct PacketFilter: Sendable {
 
     private func matches(_ term: Term, text: String) -> Bool { text.withBytes { matches(term, $0) } }
 
-    private func matches(_ term: Term, _ text: RawSpan) -> Bool {
+    /// Compares the name of a message or a number, whose spelling does not matter.
+    private func matches(_ term: Term, name: String) -> Bool {
+        PacketFilter.normalised(name).withBytes { matches(term, $0, among: term.names) }
+    }
+
+    private func matches(_ term: Term, _ text: RawSpan) -> Bool { matches(term, text, among: term.alternatives) }
+
+    private func matches(_ term: Term, _ text: RawSpan, among alternatives: [[UInt8]]) -> Bool {
         switch term.comparison {
-        case .equal, .same, .notEqual: return term.alternatives.contains { PacketFilter.glob($0, text) }
-        case .contains: return term.alternatives.contains { part in text.withUnsafeBytes { $0.contains(part) } }
+        case .equal, .same, .notEqual: return alternatives.contains { PacketFilter.glob($0, text) }
+        case .contains: return alternatives.contains { part in text.withUnsafeBytes { $0.contains(part) } }
         default:
             guard let number = text.validatedString().flatMap({ Int64($0) }) else {
                 if !text.isEmpty { doubt.key.withLock { $0 = term.key } }

@@ -19,7 +19,7 @@ import Testing
 
     @Test(arguments: [
         "", "aor", "=x", "aor>x", "aor=1 &&", "&&", "unheard-of=1", "(aor=x", "(aor=x) y", "!", "aor=x || ",
-        "time>noon",
+        "time>noon", "matchMode=taildrop",
     ])
     func `invalid filters are refused`(expression: String) {
         #expect(throws: PacketFilter.SyntaxError.self) { try PacketFilter([expression]) }
@@ -68,7 +68,7 @@ import Testing
         "user-agent=\"a=b && c\"", "aor=alice && cseq=42", "aor=alice and node=3",
         "aor=bob || cseq=42", "aor=alice && (node=7 || node=3)", "!aor=bob", "!(aor=bob || aor=carol)",
         "(aor=bob or aor=alice) and cseq=42", "time>2026-11-22 12:11:56Z", "time<2026-11-22 12:11:57Z",
-        "time>1795349516.4",
+        "time>1795349516.4", "matchMode=Default", "matchMode=default|contact",
     ])
     func `matches the packet`(expression: String) throws {
         #expect(try matches(expression))
@@ -76,7 +76,7 @@ import Testing
 
     @Test(arguments: [
         "aor=Alice", "aor!=alice", "aor~bob", "cseq=4", "cseq>42", "cseq<42", "node=2", "cluster=1", "source=4",
-        "methods=BYE",
+        "methods=BYE", "matchMode=contact",
         "aor=alice && cseq=41", "message=contact", "type=4", "version!=5", "!aor=alice", "aor=bob || aor=carol",
         "time>2026-11-22 12:11:57Z",
     ])

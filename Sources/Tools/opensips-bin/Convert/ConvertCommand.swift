@@ -10,13 +10,13 @@ struct ConvertCommand: ParsableCommand {
         discussion: """
             opensips-bin inspect --json X.pcap | opensips-bin convert --pcap Y.pcap -
 
-            Each object needs capability, type and fields, and routing if its message has one. It may have framing (default \
+            Name one target, with --pcap or --raw. Each object needs capability, type and fields, and routing if its message has one. It may have framing (default \
             2.3), version, layout, message, time, transport, source and destination. It may be indented, and has at most \
             \(PacketLines.megabytes) MB.
 
             \(OutputFile.help)
 
-            Exit status: 0 all lines became packets, 1 a file could not be read or written, 2 wrong usage, 3 some lines were left \
+            Exit status: 0 all lines became packets, 1 a file could not be read or written, and the target has the packets so far, 2 wrong usage, 3 some lines were left \
             out; the packets of the others were written.
             """)
 
