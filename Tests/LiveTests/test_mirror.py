@@ -526,7 +526,7 @@ def test_the_script_of_the_guide_reads_a_phone(cluster):
         answer = reader.request("OPTIONS", f"sip:{user}@test", "b@test", "Call-ID: ask", timeout=20)
         return int(answer.split()[1]), sorted(re.findall("Contact: <(.*)>", answer))
 
-    script = re.search(r'```\n(loadmodule "cachedb_redis.*?)```', (ROOT / "Guides/formats.md").read_text(), re.S)[1]
+    script = (ROOT / "Guides/servers/redirect.cfg").read_text()
     reader = cluster.outsider(3, lambda server: "".join([
         preamble(server, [f"udp:{server.ip}:5060"]), modules(*"proto_udp httpd mi_http sl signaling sipmsgops".split()),
         parameters("httpd", ip=server.ip, port=8888), script]))
