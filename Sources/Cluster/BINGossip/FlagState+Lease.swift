@@ -60,7 +60,7 @@ extension FlagState {
         if isVoter, !isReady {
             learn(at: now)
         } else if let heldFence {
-            ask(.renew, heldFence, at: now)
+            renew(heldFence, at: now, generation: generation)
         } else if let request, now.nanoseconds < candidacyStart.adding(candidacyTime) {
             ask(.acquire, request.fence, at: now)
         } else if request != nil {
@@ -71,6 +71,8 @@ extension FlagState {
             askAt = vote.until.adding(turn(&random))
         } else if let lastOwner, lastOwner.until > now.nanoseconds {
             askAt = lastOwner.until.adding(turn(&random))
+        } else if let end = unreturnedUntil?.adding(patience), end > now.nanoseconds, !isAlone {
+            askAt = end.adding(turn(&random))
         } else if let fence = nextFence(at: now, generation: generation) {
             candidacyStart = now.nanoseconds
             if isAlone { takeAlone(fence, at: now) } else { ask(.acquire, fence, at: now) }
@@ -140,6 +142,7 @@ extension FlagState {
 
     private mutating func end(_ reason: FlagLossReason, at now: Instant) {
         lastOwner = (node, heldFence ?? 0, now.nanoseconds)
+        unreturnedUntil = nil
         (heldFence, heldUntil, bestSince, requests) = (nil, nil, nil, [])
         effects.append(.lost(reason))
     }

@@ -45,8 +45,16 @@ package struct FlagState: Sendable {
     /// still arrive.
     var sequence: Int32
 
-    /// Whether this node owns the flag without a majority, by order of an operator (GS-65).
-    var isAlone = false
+    /// The reason why this node owns the flag without a majority; nil if it needs one (GS-65).
+    var lone: LoneOwnership?
+    /// The highest number with which another node has renewed while this one was ordered to own the flag.
+    var rivalFence: UInt64 = 0
+    /// The earliest time at which this node exceeds that number again, in nanoseconds.
+    var outbidAt = Int64.min
+    /// The end of the lease of another node that has not returned it in time, in nanoseconds.
+    var unreturnedUntil: Int64?
+    /// How long this node leaves the flag to that node afterwards, in nanoseconds (GS-67).
+    var patience: Int64 = 0
     /// The node that has owned the flag last, and the time until which it may still do so, in nanoseconds.
     var lastOwner: (node: Int32, fence: UInt64, until: Int64)?
     /// When a majority has granted a request that was not used, because a lone owner might still object (GS-66).
@@ -124,6 +132,7 @@ package struct FlagState: Sendable {
     }
 
     var request: Request? { requests.last }
+    var isAlone: Bool { lone != nil }
 
     /// When this node's ownership ends without a renewal; nil if it does not.
     var expiry: Int64? { isAlone ? nil : heldUntil }

@@ -95,10 +95,18 @@ extension GossipMember {
     public func isCandidate(for flag: WireName) -> Bool { index(of: flag).map { flags[$0].isCandidate } ?? false }
 
     /// Sets whether this node takes and keeps a flag without a majority (GS-65).
-    package mutating func setAlone(_ isAlone: Bool, for flag: WireName, at now: Instant) {
+    package mutating func setAlone(_ lone: LoneOwnership?, for flag: WireName, at now: Instant) {
         self.now = now
         guard !hasLeft, let index = index(of: flag) else { return }
-        withLease(index) { $0.setAlone(isAlone, at: now, random: &$1) }
+        withLease(index) { $0.setAlone(lone, at: now, random: &$1) }
+        finish()
+    }
+
+    /// Sets how long this node waits for an owner whose lease has run out, before it asks for the flag (GS-67).
+    package mutating func setPatience(_ patience: Duration, for flag: WireName, at now: Instant) {
+        self.now = now
+        guard !hasLeft, let index = index(of: flag) else { return }
+        withLease(index) { $0.setPatience(patience, at: now, random: &$1) }
         finish()
     }
 
