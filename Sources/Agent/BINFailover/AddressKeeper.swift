@@ -29,6 +29,8 @@ package struct AddressKeeper: Sendable {
         case present, absent
         /// An operator or another program decides.
         case asItIs
+        /// The host keeps the address without announcing it, because another host may have taken it.
+        case silent
     }
 
     package enum Action: Hashable, Sendable { case add, remove, announce }
@@ -60,6 +62,10 @@ package struct AddressKeeper: Sendable {
     {
         corrections.removeAll { $0.time.advanced(by: Self.memory) <= now }
         let presence = interface?.address ?? .absent
+        guard wish != .silent else {
+            announcement = nil
+            return nil
+        }
         guard wish == .present else {
             (hasHadAddress, announcement) = (false, nil)
             if presence == .absent { isKept = false }
@@ -102,6 +108,7 @@ extension TagKeeper {
     /// Returns the state that the floating address of a tag must have on this host (FO-16).
     package func wish(forAddressOf name: WireName) -> AddressKeeper.Wish {
         guard let index = index(of: name), tags[index].adoption == nil else { return .asItIs }
+        if tags[index].graceUntil != nil { return .silent }
         if tags[index].startedLease != nil { return .present }
         return isPaused || isWanted(index) ? .asItIs : .absent
     }

@@ -4,8 +4,9 @@ package import BINWire
 /// Finds out that an interface is cut off although it has a carrier, as that of a virtual machine always has (FO-17). This is
 /// a state machine without sockets or clocks.
 ///
-/// The interface is cut off if it receives nothing, and the neighbours that it knew answer no longer. Some drivers update
-/// their counters only every few seconds, so a counter that stands still is only the reason to ask.
+/// The interface is cut off if the neighbours that it knew answer no longer. They are asked if it receives nothing, or if another
+/// host gets no answer from the address. Neither is proof: some drivers update their counters only every few seconds, and the
+/// fault may be that of the other host.
 package struct NeighbourWatch: Sendable {
     package struct Neighbour: Hashable, Sendable {
         package let address: IPAddress
@@ -21,21 +22,36 @@ package struct NeighbourWatch: Sendable {
     private var latest: (received: UInt64, time: Instant)?
     private var asked: [IPAddress] = []
     private var askedAt: Instant?
+    /// Whether only a neighbour's answer counts. An interface in the wrong VLAN still receives the broadcasts there.
+    private var needsAnswer = false
+    /// The time before which a doubt causes no new questions, because a neighbour has just answered.
+    private var trustedUntil: Instant?
 
     /// The time for which an interface may be silent, and the time between two looks at its neighbours.
     private static let patience = Duration.milliseconds(350)
     /// The time in which a neighbour answers. Linux repeats a lost request after a second.
     private static let timeout = Duration.milliseconds(1150)
+    private static let trust = Duration.seconds(2)
     private static let mostAsked = 4
 
     package init() {}
 
     /// Returns whether the caller must pass the neighbours of the interface to ``take(_:at:)``.
-    /// - Parameter isOwner: only an owner begins to ask. The neighbours of a backup may be just that owner.
-    package mutating func needsNeighbours(of interface: InterfaceState?, isOwner: Bool, at now: Instant) -> Bool {
+    /// - Parameters:
+    ///   - isOwner: only an owner begins to ask. The neighbours of a backup may be just that owner.
+    ///   - isDoubted: whether another host gets no answer from the address.
+    package mutating func needsNeighbours(
+        of interface: InterfaceState?, isOwner: Bool, isDoubted: Bool = false, at now: Instant
+    ) -> Bool {
         guard let interface, interface.hasCarrier, isOwner || isCutOff else {
             self = NeighbourWatch()
             return false
+        }
+        needsAnswer = needsAnswer && isCutOff || isDoubted && trustedUntil ?? now <= now
+        if needsAnswer {
+            let time = latest?.time ?? now
+            latest = (interface.received, time)
+            return asked.isEmpty || time.advanced(by: Self.patience) <= now
         }
         guard let latest, latest.received == interface.received else {
             (latest, asked, isCutOff) = ((interface.received, now), [], false)
@@ -53,11 +69,14 @@ package struct NeighbourWatch: Sendable {
         latest?.time = now
         if neighbours.contains(where: { $0.isReachable && asked.contains($0.address) }) {
             (asked, isCutOff) = ([], false)
+            if needsAnswer { trustedUntil = now.advanced(by: Self.trust) }
             return []
         }
         if asked.isEmpty { askedAt = now }
         // A single neighbour may be the backup, and the fault may be there.
         isCutOff = asked.count > 1 && askedAt.map { $0.advanced(by: Self.timeout) <= now } == true
+        // Neighbours that have left for good must not keep the others from being asked.
+        if isCutOff { asked = Array(asked.prefix(Self.mostAsked / 2)) }
         asked = Array((asked + neighbours.map(\.address).filter { !asked.contains($0) }).prefix(Self.mostAsked))
         return asked
     }

@@ -16,6 +16,12 @@ package struct PeerView: Hashable, Sendable {
     package var wasRequested = false
     /// Whether too few voters are alive for a lease.
     package var lacksMajority = false
+    /// Whether another node has the lease.
+    package var hasOwner = false
+    /// Whether another server gets no answer from the address of the tag.
+    package var isUnreached = false
+    /// Whether no other server has a socket at that address. It then serves something other than SIP.
+    package var lacksSockets = false
 
     package init() {}
 }
@@ -75,14 +81,29 @@ extension TagKeeper {
         update(at: now)
     }
 
+    package mutating func set(_ mark: TagReport.Mark, of tag: WireName, to isSet: Bool, at now: Instant) {
+        guard let index = index(of: tag), tags[index].marks.contains(mark) != isSet else { return }
+        tags[index].marks.formSymmetricDifference([mark])
+        update(at: now)
+    }
+
+    /// Returns whether the server does the work of a tag, and passes all its checks.
+    package func isSoundOwner(of tag: WireName) -> Bool {
+        guard let own = index(of: tag).map({ tags[$0] }) else { return false }
+        return own.startedLease != nil && isSound(own) && (answers || health.answersSIP || own.health.answersSIP)
+    }
+
+    private func isSound(_ tag: Tag) -> Bool {
+        health.isSound && tag.health.isSound && tag.silence == nil && tag.failedUntil.isEmpty && !tag.lacksSocket
+    }
+
     /// The state of each tag, for the other nodes.
     package var report: TagReport {
         TagReport(
             tags.map { tag in
                 let state: TagReport.State =
                     tag.isStuck ? .stuck : .init(isActive: tag.isActive)
-                let isSound = health.isSound && tag.health.isSound && tag.silence == nil && tag.failedUntil.isEmpty
-                return (tag.name, TagReport.Entry(state: state, isSound: isSound))
+                return (tag.name, TagReport.Entry(state: state, isSound: isSound(tag), marks: tag.marks))
             })
     }
 
@@ -91,6 +112,7 @@ extension TagKeeper {
     func reasonToYield(_ index: Int) -> String? {
         let tag = tags[index]
         guard tag.peers.hasAlternative else { return nil }
+        if tag.lacksSocket { return Tag.missingSocket }
         if let failure = (tag.failedChecks + health.failures).first { return failure.cause }
         if tag.hasFailed(.trunks) { return "all trunks of its server fail" }
         if tag.hasFailed(.address) { return "it cannot add the address" }
@@ -101,6 +123,11 @@ extension TagKeeper {
 }
 
 extension TagKeeper.Tag {
+    static let missingSocket = "its server has no SIP socket at the address"
+
+    var lacksSocket: Bool { marks.contains(.socketless) && !peers.lacksSockets }
+    /// Whether another server gets no answer from the address.
+    package var isDoubted: Bool { peers.isUnreached }
     package var hasLink: Bool { !health.failures.contains { $0.check == .link } }
 
     fileprivate var failedChecks: [(check: ServerHealth.Check, cause: String)] {

@@ -9,6 +9,10 @@ extension TagKeeper {
         if isStopping { return "it stops" }
         if isPaused, !isCandidate(index) { return "failover is paused" }
         if isDrained { return "it is drained" }
+        if let favoured {
+            return "node \(favoured) may serve alone, and has not agreed to the end of this drain; "
+                + "if that host is off, run 'opensips-bin failover alone'"
+        }
         switch readiness {
         case .ready: break
         case .unknown: return "its server has not answered yet"
@@ -17,6 +21,7 @@ extension TagKeeper {
         case .unsynced: if !canOwn(index) { return "its server waits for a sync" }
         }
         if tag.lookalike != nil { return "its server has no tag of this name" }
+        if tag.lacksSocket { return Tag.missingSocket }
         if tag.reservedUntil != nil { return "the tag was moved to another node" }
         if let reason = reasonToYield(index) { return reason }
         guard !mayAdopt(index) else { return nil }

@@ -16,11 +16,13 @@ extension TagKeeper {
 
     func isCandidate(_ index: Int) -> Bool {
         let tag = tags[index]
+        guard favoured == nil else { return false }
         guard !isPaused else {
             let returns = tag.awaitsReturn && (tag.peers.isIdle || tag.lease != nil) && canOwn(index)
             return answers && !isStopping && (tag.isActive == true || returns) && mayAdopt(index)
         }
-        return canOwn(index) && tag.reservedUntil == nil && tag.lookalike == nil && !yields(index) && mayAdopt(index)
+        let isFit = tag.lookalike == nil && !tag.lacksSocket && !yields(index)
+        return canOwn(index) && tag.reservedUntil == nil && isFit && mayAdopt(index)
     }
 
     mutating func offer(_ index: Int) {
@@ -47,7 +49,7 @@ extension TagKeeper {
 
     /// Whether the server may keep a tag that it has.
     private func canKeep(_ index: Int) -> Bool {
-        guard !isDrained, !isStopping else { return false }
+        guard !isDrained, !isStopping, favoured == nil else { return false }
         switch readiness {
         case .ready: return true
         // The pings of a server whose data became incomplete are still better than none.
@@ -84,6 +86,25 @@ extension TagKeeper {
         actions.append(.ended(tags[index].name, fence: fence))
     }
 
+    /// Call this when the tag has no lease any more.
+    mutating func endOwnership(_ index: Int) {
+        guard !followsServer(index) else { return keepWork(index) }
+        tags[index].handover = nil
+        requireFence(index)
+        end(index)
+    }
+
+    /// Returns whether the work of a tag goes on without a lease. Ends it at the first sign of another owner.
+    private mutating func continueGrace(_ index: Int, at now: Instant) -> Bool {
+        let tag = tags[index]
+        guard let end = tag.graceUntil else { return false }
+        let isUncontested = tag.isActive == true && !tag.peers.hasOwner && isCandidate(index) && !isPaused
+        if tag.lease == nil, now < end, isUncontested { return true }
+        tags[index].graceUntil = nil
+        if tag.lease == nil { endOwnership(index) }
+        return false
+    }
+
     mutating func update(at now: Instant) {
         judgeHealth(at: now)
         for index in tags.indices {
@@ -93,7 +114,7 @@ extension TagKeeper {
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }
             if isWanted(index), !isPaused, !canKeep(index) || yields(index) { handOver(index, to: nil, at: now) }
-            guard tags[index].adoption == nil else { continue }
+            guard tags[index].adoption == nil, !continueGrace(index, at: now) else { continue }
             if followsServer(index) {
                 follow(index, at: now)
             } else if isWanted(index) {

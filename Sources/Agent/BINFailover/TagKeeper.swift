@@ -14,6 +14,8 @@ public struct TagKeeper: Sendable {
     package internal(set) var readiness = Readiness.unknown
     /// Whether an operator has withdrawn this server, for example for maintenance.
     package private(set) var isDrained = false
+    /// The server that may own the tags without a majority, and has not agreed to the end of that yet (FO-19).
+    private(set) var favoured: Int32?
     /// Whether the keeper gives up its tags for good (``stop(at:)``).
     package private(set) var isStopping = false
     /// Whether an operator has paused failover. The keeper then follows the server, and never takes a tag away (FO-15).
@@ -91,6 +93,9 @@ public struct TagKeeper: Sendable {
         /// During an adoption, the time from which the voters that have just started can vote; nil afterwards.
         var votersReadyAt: Instant?
         var peers = PeerView()
+        var marks: Set<TagReport.Mark> = []
+        /// Until when the work goes on without a lease, after this node has stood still.
+        var graceUntil: Instant?
         /// Whether the server has ended with the tag during the present pause, and has not had it since.
         var awaitsReturn = false
         /// The value of the latest ``TagAction/setCandidate(_:_:)``.
@@ -180,13 +185,19 @@ public struct TagKeeper: Sendable {
     public mutating func lost(_ tag: WireName, at now: Instant) {
         guard let index = index(of: tag), tags[index].lease != nil else { return }
         tags[index].lease = nil
-        if followsServer(index) {
-            keepWork(index)
-        } else {
-            tags[index].handover = nil
-            requireFence(index)
-            end(index)
+        endOwnership(index)
+        update(at: now)
+    }
+
+    /// Call this instead of ``lost(_:at:)`` if the lease has run out while the node stood still (FO-20).
+    ///
+    /// The server has served meanwhile. It goes on for a moment, in which the node can get a new lease.
+    package mutating func lostInStall(_ tag: WireName, at now: Instant) {
+        guard let index = index(of: tag), isWanted(index), tags[index].startedLease != nil, !isPaused else {
+            return lost(tag, at: now)
         }
+        tags[index].lease = nil
+        tags[index].graceUntil = now.advanced(by: timing.lease / 3)
         update(at: now)
     }
 
@@ -253,6 +264,12 @@ public struct TagKeeper: Sendable {
         guard isDrained != self.isDrained else { return }
         self.isDrained = isDrained
         announceReadiness()
+        update(at: now)
+    }
+
+    /// Leaves all tags to a server that may own them without a majority; nil ends that.
+    package mutating func leaveTags(to server: Int32?, at now: Instant) {
+        guard exchange(&favoured, with: server) != server else { return }
         update(at: now)
     }
 

@@ -10,10 +10,21 @@ package struct TagReport: Hashable, Sendable {
         init(isActive: Bool?) { self = isActive.map { $0 ? .active : .backup } ?? .unknown }
     }
 
+    /// A fact about a tag that other nodes act on.
+    package enum Mark: String, CaseIterable, Sendable {
+        /// The server has no SIP socket at the address of the tag.
+        case socketless
+        /// Another node has the address, and does not answer there.
+        case unreached
+        /// The command `started` has not ended yet.
+        case starting
+    }
+
     package struct Entry: Hashable, Sendable {
         package var state: State
         /// Whether the checks of the server and the work of the tag succeed.
         package var isSound: Bool
+        package var marks: Set<Mark> = []
 
         package var isActive: Bool { state == .active || state == .stuck }
     }
@@ -30,27 +41,28 @@ package struct TagReport: Hashable, Sendable {
         self.init(tags.map { ($0, Entry(state: State(isActive: $1), isSound: true)) })
     }
 
-    /// Reads lines such as `active sound vip`, and skips all others.
+    /// Reads lines such as `active sound vip` and `starting - vip`, and skips all others.
     package init(_ value: [UInt8]) {
-        self.init(
-            value.split(separator: UInt8(ascii: "\n")).compactMap { line in
-                let words = line.split(separator: UInt8(ascii: " "), maxSplits: 2, omittingEmptySubsequences: false)
-                guard words.count == 3, let state = State(rawValue: String(decoding: words[0], as: UTF8.self)) else {
-                    return nil
-                }
-                return (
-                    WireName(bytes: Array(words[2])), Entry(state: state, isSound: words[1].elementsEqual("sound".utf8))
-                )
-            })
+        entries = [:]
+        for line in value.split(separator: UInt8(ascii: "\n")) {
+            let words = line.split(separator: UInt8(ascii: " "), maxSplits: 2, omittingEmptySubsequences: false)
+            guard words.count == 3 else { continue }
+            let (first, name) = (String(decoding: words[0], as: UTF8.self), WireName(bytes: Array(words[2])))
+            if let state = State(rawValue: first) {
+                entries[name] = Entry(state: state, isSound: words[1].elementsEqual("sound".utf8))
+            } else if let mark = Mark(rawValue: first) {
+                entries[name]?.marks.insert(mark)
+            }
+        }
     }
 
     package subscript(tag: WireName) -> Entry? { entries[tag] }
 
     package var value: [UInt8] {
-        entries.sorted { $0.key.bytes.lexicographicallyPrecedes($1.key.bytes) }.flatMap { name, entry in
-            Array("\(entry.state.rawValue) \(entry.isSound ? "sound" : "unsound") ".utf8) + name.bytes + [
-                UInt8(ascii: "\n")
-            ]
+        entries.sorted { $0.key.bytes.lexicographicallyPrecedes($1.key.bytes) }.flatMap { name, entry -> [UInt8] in
+            let marks = Mark.allCases.filter(entry.marks.contains).map { "\($0.rawValue) - " }
+            let starts = ["\(entry.state.rawValue) \(entry.isSound ? "sound" : "unsound") "] + marks
+            return starts.flatMap { Array($0.utf8) + name.bytes + [UInt8(ascii: "\n")] }
         }
     }
 }

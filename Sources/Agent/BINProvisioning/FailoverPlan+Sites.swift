@@ -28,6 +28,22 @@ extension FailoverPlan {
         return "voters \(list(nodes.map(\.id)))\((parts + available).joined()) and lease \(lease)"
     }
 
+    /// Returns the further settings that a node must share with the others, by name. The interface and the text of commands may
+    /// differ, and a node needs no details of a tag that it cannot have.
+    package func commonSettings(of node: Int32) -> [String: String] {
+        var settings = ["the list of tags": tags.map { "\($0.name)" }.sorted().joined(separator: ", ")]
+        for tag in tags {
+            func set(_ name: String, _ value: String?) { settings["\(name) of the tag \(tag.name)"] = value ?? "none" }
+            set("the preference", "\(tag.preference)")
+            guard tag.preference.contains(node) else { continue }
+            set("the address", tag.address.map { "\($0)" })
+            set("'back-after'", tag.handBack.map { "\($0)" })
+            set("'started'", tag.started.map { _ in "a command" })
+            set("'ended'", tag.ended.map { _ in "a command" })
+        }
+        return settings
+    }
+
     /// The weaknesses that show without a server, as sentences.
     package var weaknesses: [String] {
         let weak = tags.filter { $0.policy == .quorum && voters(of: $0).count == 2 }.map { site(of: $0)?.name }

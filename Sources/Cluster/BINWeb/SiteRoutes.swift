@@ -11,5 +11,6 @@ package enum GossipRoute {
 package enum FailoverRoute {
     package static let status = "/failover"
     package static let tags = "/tags/"
+    package static let serving = "/serving/"
     package static let drained = "/drained/"
 }

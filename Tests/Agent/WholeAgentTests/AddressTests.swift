@@ -13,12 +13,13 @@ import Testing
     private static let address = FloatingPair.address
 
     enum Fault: CaseIterable {
-        case carrier, interface, cutOff, workers, refusal
+        case carrier, interface, cutOff, wrongVLAN, workers, refusal
 
         func set(_ isPresent: Bool, on interface: PhoneInterface) {
             switch self {
             case .carrier: interface.hasCarrier = !isPresent
             case .cutOff: interface.isCutOff = isPresent
+            case .wrongVLAN: (interface.isCutOff, interface.hearsStrangers) = (isPresent, isPresent)
             case .workers: interface.unreadBytes[address] = isPresent ? 0 : nil
             case .interface: interface.exists = !isPresent
             case .refusal: interface.refusesAddresses = isPresent
@@ -30,8 +31,7 @@ import Testing
             switch self {
             case .carrier: "failed-check: On node 1, the interface eth1 has no carrier."
             case .interface: "failed-check: On node 1, this host has no interface eth1 for the address 192.0.2.50/24."
-            case .cutOff:
-                "failed-check: On node 1, the interface eth1 receives nothing, and its neighbours do not answer."
+            case .cutOff, .wrongVLAN: "failed-check: On node 1, the neighbours of the interface eth1 do not answer."
             case .workers: "failed-check: On node 1, the server does not answer SIP requests at 192.0.2.50:5060."
             case .refusal: "failed-command: Adding the address of the tag vip fails on node 1."
             }
@@ -108,6 +108,83 @@ import Testing
             try await pair.site.expectFindings(["unreachable-address"], at: [1, 2], within: .seconds(9))
             pair[1].dropsPhones = false
             try await pair.expectHealth()
+        }
+    }
+
+    @Test func `a backup in the wrong VLAN moves nothing`() async throws {
+        try await FloatingPair.run { pair in
+            Fault.wrongVLAN.set(true, on: pair[2])
+            let seen = try await pair.watch(for: 20)
+            #expect(seen.outage == 0 && pair.holders == [1])
+        }
+    }
+
+    @Test func `a server without a socket at the address takes no tag`() async throws {
+        try await FloatingPair.run(socketless: 2) { pair in
+            #expect(
+                try await pair.site.agents[1]?.call.ask(.PUT, "/tags/vip", body: Array("2".utf8)).status == .conflict)
+            await pair.site.killServer(1)
+            try await Task.wait(for: .seconds(8))
+            #expect(pair.holders.isEmpty)
+            try await pair.site.startServer(1)
+            #expect(try await pair.watch(for: 15).outage < 5 && pair.holders == [1])
+        }
+    }
+
+    @Test func `agents that stand still in turn move the address only once`() async throws {
+        try await FloatingPair.run { pair in
+            var (owners, outage) = ([[Int32]](), 0.0)
+            for id: Int32 in [1, 2, 1, 2, 1, 2, 1, 2] {
+                await pair.site.agents[id]?.process.suspend()
+                outage += try await pair.watch(for: 3).outage
+                await pair.site.agents[id]?.process.resume()
+                outage += try await pair.watch(for: 2).outage
+                owners.append(pair.holders)
+            }
+            #expect(owners.allSatisfy { $0 == [2] } && outage < 0.5, "\(owners), \(outage)")
+
+            // Their patience ends with the answers of the address.
+            await pair.powerOff(2)
+            #expect(try await pair.watch(for: 10).outage < 3 && pair.holders == [1])
+        }
+    }
+
+    @Test func `without systemd, the address of a dead agent expires, but not during a pause`() async throws {
+        try await FloatingPair.run { pair in
+            #expect(try await pair.order(at: 1, .PUT, "pause") == .ok)
+            try await Task.wait(for: .seconds(1))
+            await pair.site.endAgent(1, isKilled: true)
+            #expect(try await pair.watch(for: 20).outage == 0 && pair.holders == [1])
+            try await pair.site.startAgent(1)
+            try await Task.wait(for: .seconds(10))
+            #expect(try await pair.order(at: 1, .DELETE, "pause") == .ok)
+            try await pair.expectHealth()
+
+            await pair.site.endAgent(1, isKilled: true)
+            #expect(try await pair.watch(for: 11).outage == 0 && pair.holders == [2])
+            try await pair.site.expectFindings(["silent-agent"], at: [2], within: .seconds(10))
+        }
+    }
+
+    @Test func `only the sound owner answers a load balancer`() async throws {
+        try await FloatingPair.run { pair in
+            #expect(try await pair.serving == [1])
+            pair[1].hasCarrier = false
+            try await Task.wait(for: .seconds(3))
+            #expect(try await pair.serving == [2])
+            pair[2].hasCarrier = false
+            try await Task.wait(for: .seconds(3))
+            #expect(try await pair.serving == [])
+        }
+    }
+
+    @Test func `a silent witness stays a finding when the backup fails, too`() async throws {
+        try await FloatingPair.run { pair in
+            await pair.site.endAgent(3, isKilled: true)
+            try await pair.site.expectFindings(["silent-agent"], at: [1], within: .seconds(60))
+            await pair.powerOff(2)
+            try await Task.wait(for: .seconds(30))
+            #expect(try await pair.findings(at: 1).contains("silent-agent: The witness 3 does not answer."))
         }
     }
 

@@ -15,8 +15,10 @@ struct FloatingPair: Sendable {
     static let address = SimulatedServer.floatingAddress
 
     /// Runs `body` when the pair is healthy, and node 1 has the address.
-    static func run(_ body: @Sendable (FloatingPair) async throws -> Void) async throws {
+    /// - Parameter socketless: a server without a socket at the address, with which the pair cannot be healthy.
+    static func run(socketless: Int32? = nil, _ body: @Sendable (FloatingPair) async throws -> Void) async throws {
         var options = SiteOptions(nodes: 1...2)
+        options.socketlessServer = socketless
         (options.tagOwner, options.hasFloatingAddress) = (1, true)
         options.settings = """
             tags: [{name: vip, preference: [1, 2], address: \(address)/24, interface: eth1}]
@@ -25,7 +27,7 @@ struct FloatingPair: Sendable {
         try await AgentCluster.run(options) { site in
             let pair = FloatingPair(site: site)
             for id: Int32 in 1...3 { try await site.startAgent(id) }
-            try await pair.expectHealth()
+            if socketless == nil { try await pair.expectHealth() } else { try await Task.wait(for: .seconds(40)) }
             try #require(pair.holders == [1] && pair.isServed)
             try await body(pair)
         }
@@ -68,6 +70,17 @@ struct FloatingPair: Sendable {
 
     func order(at id: Int32, _ method: HTTPMethod, _ path: String) async throws -> HTTPResponseStatus? {
         try await site.agents[id]?.call.ask(method, "/v1/planned/\(path)").status
+    }
+
+    /// The servers that answer a load balancer with the status 200.
+    var serving: [Int32] {
+        get async throws {
+            var nodes: [Int32] = []
+            for id: Int32 in 1...3 where try await site.agents[id]?.call.ask(.GET, "/serving/vip").status == .ok {
+                nodes.append(id)
+            }
+            return nodes
+        }
     }
 
     func powerOff(_ id: Int32) async {

@@ -26,6 +26,8 @@ struct SiteOptions: Sendable {
     var hasOwnTags = false
     /// Whether the servers take SIP at ``SimulatedServer/floatingAddress``.
     var hasFloatingAddress = false
+    /// The server that does so only at its own address.
+    var socketlessServer: Int32?
     /// The settings of the agents.
     var settings = "heal: on"
 }

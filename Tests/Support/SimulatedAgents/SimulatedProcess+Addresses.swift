@@ -21,10 +21,16 @@ extension SimulatedProcess: HostInterfaces {
         guard isAlive else { return }
         switch action {
         case .add where interface.refusesAddresses: throw SystemError(code: EPERM)
-        case .add: interface.addresses.append(floating.address)
+        case .add:
+            interface.addresses.append(floating.address)
+            interface.expiries[floating.address] = nil
         case .remove: interface.addresses.removeAll { $0 == floating.address }
         case .announce: interface.announce(floating.address)
         }
+    }
+
+    package func limit(_ floating: TagAddress, to lifetime: Duration?) {
+        if isAlive { interface.expiries[floating.address] = lifetime.map { .now + $0 } }
     }
 
     package func neighbours(of floating: TagAddress) -> [NeighbourWatch.Neighbour] {

@@ -44,7 +44,9 @@ final class SimulatedServer: Sendable {
         self.id = id
         let state = SharedValue(State(records: ModelServer(id, keepsTwins: options.keepsTwins)))
         self.state = state
-        sipAddress = options.hasFloatingAddress ? Self.floatingAddress : SimulatedSite.address(of: id)
+        sipAddress =
+            options.hasFloatingAddress && options.socketlessServer != id
+            ? Self.floatingAddress : SimulatedSite.address(of: id)
         configurationFile = folder.appendingPathComponent("opensips-\(id).cfg").path
         if options.showsConfiguration {
             let lines = [

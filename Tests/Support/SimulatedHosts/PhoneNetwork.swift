@@ -18,7 +18,19 @@ package final class PhoneInterface: @unchecked Sendable {
     package var exists = true { didSet { changes.ring() } }
     package var hasCarrier = true { didSet { changes.ring() } }
     /// The floating addresses that the host has at present.
-    package var addresses: [IPAddress] = [] { didSet { changes.ring() } }
+    package var addresses: [IPAddress] {
+        get { added.filter { expiries[$0].map { .now < $0 } ?? true } }
+        set {
+            added = newValue
+            expiries = expiries.filter { newValue.contains($0.key) }
+            changes.ring()
+        }
+    }
+    private var added: [IPAddress] = []
+    /// The times at which the system removes addresses.
+    package var expiries: [IPAddress: TimePoint] = [:]
+    /// Whether the interface receives broadcasts while it is cut off, as in another VLAN.
+    package var hearsStrangers = false
     /// Whether the switch passes no frame, although there is a carrier.
     package var isCutOff = false
     /// Whether a firewall drops the requests of other hosts.
@@ -37,7 +49,7 @@ package final class PhoneInterface: @unchecked Sendable {
 
     /// The number of received packets. Phones send all the time.
     package var received: UInt64 {
-        packets += isConnected ? 1 : 0
+        packets += isConnected || hearsStrangers ? 1 : 0
         return packets
     }
 

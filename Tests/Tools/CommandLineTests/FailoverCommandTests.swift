@@ -18,12 +18,14 @@ private actor Holder: TagHolder {
     var failures: [FailedCommand?] = []
     let adopts: Bool
     var isPaused = false
+    var isStarting = false
 
     init(adopts: Bool = false) { self.adopts = adopts }
 
     func remainingLease(on tag: WireName) -> Duration? { lease }
     func hasAdoptedWork(of tag: WireName) -> Bool { adopts }
     func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) { failures.append(failure) }
+    func set(_ mark: TagReport.Mark, of tag: WireName, to isSet: Bool) { isStarting = isSet }
     func workEnded(_ tag: WireName) { ends.append(tag) }
     func expire() { lease = nil }
 }
@@ -41,7 +43,8 @@ private actor Holder: TagHolder {
             """
         let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
         let commands = PlanCommands(
-            plan: try FailoverPlan(yaml: Array(text.utf8)), node: 1, printer: EventPrinter(isJSON: true))
+            plan: try FailoverPlan(yaml: Array(text.utf8)), node: 1, printer: EventPrinter(isJSON: true), workFiles: nil
+        )
         let holder = Holder(adopts: adopts)
         let running = Task { await TagCommands(commands, events: events, holder: holder).run() }
         event.yield(.started("vip", fence: 7))
@@ -101,18 +104,25 @@ private actor Holder: TagHolder {
                 """.utf8))
         let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
         let holder = Holder()
-        let commands = TagCommands(
-            PlanCommands(plan: plan, node: 1, printer: EventPrinter(isJSON: true)), events: events, holder: holder)
+        let planned = PlanCommands(plan: plan, node: 1, printer: EventPrinter(isJSON: true), workFiles: file.path)
+        await planned.end(plan.tags[0], fence: 0)
+        #expect(lines().isEmpty, "this host has never had the tag")
+        await planned.noteBeginning(of: plan.tags[0])
+        let commands = TagCommands(planned, events: events, holder: holder)
         let running = Task { await commands.run() }
         #expect(
             await happens { lines() == ["ended vip 0"] }, "an earlier run may have left its work behind: \(lines())")
         event.yield(.started("vip", fence: 7))
         #expect(await happens { lines().last == "started vip 7 1" })
+        #expect(await holder.isStarting)
         let ended = ContinuousClock.now
         event.yield(.ended("vip", fence: 7))
         #expect(await happens { lines().last == "ended vip 7" })
         #expect(ContinuousClock.now - ended < .seconds(60), "the command would have run for 1000 seconds")
         #expect(await happens { await holder.ends == ["vip"] }, "the next server may begin")
+        #expect(await !holder.isStarting)
+        await planned.end(plan.tags[0], fence: 0)
+        #expect(lines().last == "ended vip 7", "the work has ended already")
         event.yield(.started("vip", fence: 9))
         #expect(await happens { lines().last == "started vip 9 1" })
         event.finish()

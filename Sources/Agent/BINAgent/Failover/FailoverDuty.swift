@@ -64,7 +64,8 @@ struct FailoverDuty: Sendable {
             }
             let own = plan.giving(seat.node, server)
             publish(
-                try service.assemble(own, at: "agent", server, gossip, through: member, context.output, into: &services)
+                try service.assemble(
+                    own, at: AgentService.planName, server, gossip, through: member, context.output, into: &services)
             )
             try await ServiceRunner.run(services, logger: context.service.logger)
         }

@@ -8,6 +8,8 @@ struct FailoverView: Sendable {
 
     var tags: [JSONValue] { json["tags"]?.array ?? [] }
     var voters: [Int32] { (json["nodes"]?.array ?? []).compactMap { $0["node"]?.int32 } }
+    /// The nodes that can have a tag.
+    var servers: Set<Int32> { Set(tags.flatMap { ids("preference", of: $0) }) }
 
     private func state(of node: Int32) -> JSONValue? { json["nodes"]?.array?.first { $0["node"]?.int32 == node } }
 
@@ -40,6 +42,9 @@ struct FailoverView: Sendable {
             let name = tag.text(of: "tag")
             if let silent = ids("preference", of: tag).first(where: { !isAlive($0) }) {
                 return "node \(silent) may have the tag \(name), and its agent is not heard"
+            }
+            if let unread = ids("preference", of: tag).first(where: { state(of: $0)?["server"] == "unknown" }) {
+                return "node \(unread) may have the tag \(name), and its agent has not read the server yet"
             }
             if let holder = ids("activeOn", of: tag).first {
                 return "node \(holder) has no lease on the tag \(name) yet"

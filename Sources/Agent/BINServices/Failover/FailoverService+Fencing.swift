@@ -12,17 +12,18 @@ import Scheduling
 extension FailoverService {
     /// Ends the work of all tags, and makes the server give them up, after the process that kept them has ended.
     /// - Returns: why the server may still have a tag; nil if it has none.
-    package func fence(_ plan: FailoverPlan, within limit: Duration, _ output: any EventOutput) async throws -> String?
+    package func fence(_ plan: FailoverPlan, at path: String, within limit: Duration, _ output: any EventOutput)
+        async throws -> String?
     {
         var plan = plan
         let own = try plan.node(node)
-        if adopts, let path = memoryFile(plan, own), let memory = try? WholeFile(path).contents(upTo: 1 << 20) {
+        if adopts, let file = memoryFile(plan, own), let memory = try? WholeFile(file).contents(upTo: 1 << 20) {
             // No other server can take a tag that never had a lease.
             plan.tags.removeAll { !GossipMember.wasRequested($0.name, inMemory: memory) }
         }
         // A witness has nothing to give up.
         guard let server = own.server, !isWitness, !plan.tags.isEmpty else { return nil }
-        let commands = PlanCommands(plan: plan, node: node, printer: output)
+        let commands = commands(of: plan, at: path, own, output)
         async let ended: Void = commands.endAll()
         let failure = await fence(plan, server, commands, within: limit)
         await ended

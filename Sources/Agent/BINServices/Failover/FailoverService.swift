@@ -1,4 +1,5 @@
 import BINCluster
+import BINFailover
 import BINGossip
 package import BINManagement
 import BINMessages
@@ -20,6 +21,8 @@ package struct FailoverService: Sendable {
     package var adopts = false
     /// The folder in which the node remembers its votes; nil for none.
     package var memoryFolder: String?
+    /// The beginning of the paths of the files that stand for begun work; nil for a place beside the other files.
+    package var workFiles: String?
     /// The etcd servers that decide instead of the nodes.
     package var etcd: (calls: [HTTPCall], login: (user: String, password: String)?) = ([], nil)
     /// Gives the gossip its keys and its logger.
@@ -74,6 +77,7 @@ package struct FailoverService: Sendable {
     /// Tells the other nodes of a plan, and the operator of its weaknesses.
     package func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
         try await gossip.set(FailoverSite.planKey, to: Array(plan.summary.utf8.prefix(2000)))
+        try await gossip.set(CommonSettings.key, to: CommonSettings(plan.commonSettings(of: node)).value)
         if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }
     }
 
@@ -104,7 +108,7 @@ package struct FailoverService: Sendable {
             cluster: plan.cluster, server: node, tags: plan.tags.map(\.name), lease: plan.lease)
         configuration.otherServers = plan.nodes.filter { $0.server != nil && $0.id != node }.map(\.id)
         for tag in plan.tags { configuration.handBack[tag.name] = tag.handBack }
-        let commands = PlanCommands(plan: plan, node: node, printer: output)
+        let commands = self.commands(of: plan, at: path, own, output)
         configuration.workLimit = PlanCommands.longestWork
         configuration.logger = logger
         configuration.sip = server.sip
@@ -113,6 +117,8 @@ package struct FailoverService: Sendable {
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
         if let orders {
+            // Only 'failover alone' can end a waiver whose holder is gone.
+            configuration.waiverFile = memoryFile(plan, own).map { $0 + ".waivers" }
             configuration.isPaused = { orders.isPaused }
             configuration.isAlone = { [node] in orders.isAlone(node) }
             configuration.endAlone = { [node] in orders.endAlone(node) }
@@ -171,6 +177,13 @@ package struct FailoverService: Sendable {
         configuration.memory = memoryFile(plan, own)
         try prepareGossip(&configuration)
         return configuration
+    }
+
+    func commands(of plan: FailoverPlan, at path: String, _ own: FailoverPlan.Node, _ output: any EventOutput)
+        -> PlanCommands
+    {
+        let files = workFiles ?? stateFile(plan, at: path, own).map { $0 + ".started" }
+        return PlanCommands(plan: plan, node: node, printer: output, workFiles: files)
     }
 
     // MARK: Files

@@ -11,9 +11,12 @@ package struct PlanCommands: Sendable {
     let plan: FailoverPlan
     let node: Int32
     let printer: any EventOutput
+    private let begun: BegunWork
 
-    package init(plan: FailoverPlan, node: Int32, printer: any EventOutput) {
+    /// - Parameter workFiles: the beginning of the paths of the files that stand for begun work.
+    package init(plan: FailoverPlan, node: Int32, printer: any EventOutput, workFiles: String?) {
         (self.plan, self.node, self.printer) = (plan, node, printer)
+        begun = BegunWork(prefix: workFiles)
     }
 
     /// The maximum duration of the commands `ended` and `last-resort`. Longer ones would delay the end of this process.
@@ -24,6 +27,11 @@ package struct PlanCommands: Sendable {
     /// The floating addresses of the tags that this node can have.
     var addresses: [WireName: TagAddress] {
         plan.tags.filter { $0.preference.contains(node) }.reduce(into: [:]) { $0[$1.name] = $1.address }
+    }
+
+    /// Call this when the server has a tag, before its work begins.
+    func noteBeginning(of tag: FailoverPlan.Tag) async {
+        if tag.ended != nil { await begun.set(tag.name, hasBegun: true) }
     }
 
     /// Runs the command `started` of a tag. Returns the reason for a failure, which it also reports.
@@ -60,10 +68,14 @@ package struct PlanCommands: Sendable {
     }
 
     /// Runs the command `ended` of a tag.
+    /// - Parameter fence: 0 for the work of an earlier process, if that has begun any.
     package func end(_ tag: FailoverPlan.Tag, fence: UInt64) async {
         guard let text = tag.ended else { return }
+        if fence == 0, await !begun.contains(tag.name) { return }
         let failure = await command(text, tag.name, fence).run(within: Self.longestEnd)
-        // The first `ended` often finds nothing to end.
+        // A cancelled command may not have done its work.
+        if !Task.isCancelled { await begun.set(tag.name, hasBegun: false) }
+        // The earlier process may have ended before its work began.
         if let failure, fence > 0 { report(failure, of: text, tag.name) }
     }
 

@@ -105,8 +105,12 @@ package struct ShellCommand: Sendable {
         var options = PlatformOptions()
         options.processGroupID = 0
         options.teardownSequence = [.gracefulShutDown(toProcessGroup: true, allowedDurationToNextStep: grace)]
-        let environment = Dictionary(
+        var environment = Dictionary(
             uniqueKeysWithValues: variables.map { (Environment.Key(stringLiteral: $0), String?($1)) })
+        // Commands may log their environment, or pass it to other hosts.
+        for secret in ["GOSSIP_KEYS", "TOKEN", "READ_TOKEN", "MIRROR", "MI"] {
+            environment.updateValue(nil, forKey: Environment.Key(stringLiteral: "OPENSIPS_BIN_\(secret)"))
+        }
         do {
             let status = try await Subprocess.run(
                 .path("/bin/sh"), arguments: Arguments(["-c"] + arguments), environment: .inherit.updating(environment),

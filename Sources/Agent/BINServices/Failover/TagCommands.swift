@@ -14,6 +14,7 @@ package protocol TagHolder: Sendable {
     /// Returns whether the work of a tag began before this process, and goes on.
     func hasAdoptedWork(of tag: WireName) async -> Bool
     func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) async
+    func set(_ mark: TagReport.Mark, of tag: WireName, to isSet: Bool) async
     /// Called after the command `ended`. The next server waits for it.
     func workEnded(_ tag: WireName) async
 }
@@ -35,6 +36,8 @@ package struct TagCommands: Service {
 
     /// The number of failures of `started` in a row after which another server should have the tag.
     private static let attempts = 3
+    /// A command `started` that runs longer is itself the work of its tag.
+    private static let longestStart = Duration.seconds(60)
 
     package func run() async {
         // If another process has the ports of this one, it also does the work, and this process ends within the pause.
@@ -76,7 +79,7 @@ package struct TagCommands: Service {
     private func follow(_ changes: AsyncStream<UInt64?>, _ tag: FailoverPlan.Tag) async {
         // An earlier run may have crashed, and left its work behind.
         var fence = await holder.hasAdoptedWork(of: tag.name) ? TagKeeper.adoptedWork : nil
-        if fence == nil { await commands.end(tag, fence: 0) }
+        if fence == nil { await commands.end(tag, fence: 0) } else { await commands.noteBeginning(of: tag) }
         var work: Task<Void, Never>?
         for await change in changes {
             work?.cancel()
@@ -86,6 +89,7 @@ package struct TagCommands: Service {
             if let change {
                 let isAdopted = fence == TagKeeper.adoptedWork
                 fence = change
+                await commands.noteBeginning(of: tag)
                 work = Task(executorPreference: Current.executor) {
                     await start(tag, fence: change, isAdopted: isAdopted)
                 }
@@ -100,6 +104,17 @@ package struct TagCommands: Service {
         if let fence, fence != TagKeeper.adoptedWork, await !holder.isPaused { await commands.end(tag, fence: fence) }
     }
 
+    /// Returns the reason for a failure. The other nodes know meanwhile that the work may not be in place.
+    private func runStarted(of tag: FailoverPlan.Tag, fence: UInt64) async -> String? {
+        guard tag.started != nil else { return nil }
+        await holder.set(.starting, of: tag.name, to: true)
+        async let _: Void = {
+            try? await Task.wait(for: Self.longestStart)
+            await holder.set(.starting, of: tag.name, to: false)
+        }()
+        return await commands.start(tag, fence: fence) { await holder.remainingLease(on: tag.name) }
+    }
+
     /// Begins the work of a tag, until that succeeds.
     private func start(_ tag: FailoverPlan.Tag, fence: UInt64, isAdopted: Bool) async {
         var failures = 0
@@ -110,9 +125,9 @@ package struct TagCommands: Service {
                 continue
             }
             let begin = TimePoint.now
-            let failure = await commands.start(tag, fence: fence) { await holder.remainingLease(on: tag.name) }
+            let failure = await runStarted(of: tag, fence: fence)
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
-            let hasLasted = TimePoint.now - begin > .seconds(60)
+            let hasLasted = TimePoint.now - begin > Self.longestStart
             guard let failure else { return await holder.setWork(.command, of: tag.name, failure: nil) }
             isAdopted = isAdopted && !hasLasted
             failures = hasLasted ? 1 : failures + 1

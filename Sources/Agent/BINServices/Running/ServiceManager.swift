@@ -12,6 +12,9 @@ struct ServiceManager: Service {
     private let shortened: Int64?
     private let isAlive: @Sendable () async -> Void
 
+    /// Whether systemd has started this process, and so runs the stop command after its end.
+    static let isPresent = environmentVariable("NOTIFY_SOCKET") != nil
+
     /// - Parameters:
     ///   - variable: returns an environment variable.
     ///   - watchdog: the longest timeout that the process can accept.

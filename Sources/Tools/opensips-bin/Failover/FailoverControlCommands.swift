@@ -7,7 +7,7 @@ import BINWeb
 struct FailoverStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Print which server has each tag, and the state of all nodes.",
+        abstract: "Before or after a takeover: show the owner of each tag, and the voters.",
         discussion: """
             opensips-bin failover status
 
@@ -84,5 +84,6 @@ struct FailoverMoveCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await GossipClient(running.find().call).change(AgentRoute.moveTag.target(tag), to: "\(node)")
+        Terminal.complain("the tag \(tag) moves to node \(node); 'opensips-bin failover status' shows its owner")
     }
 }

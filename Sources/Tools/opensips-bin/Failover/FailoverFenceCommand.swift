@@ -10,7 +10,7 @@ struct FailoverFenceCommand: AsyncParsableCommand {
             opensips-bin failover fence --plan failover.yaml --id 1
 
             Use it as the stop command of the service, for example as ExecStopPost= of a systemd unit. It runs the command \
-            'ended' of each tag at once, whatever else fails. It takes all options of 'failover run'. Under systemd, it uses \
+            'ended' of each tag that this host has had at once, whatever else fails. It takes all options of 'failover run'. Under systemd, it uses \
             the plan as it was at the start of the process.
 
             Exit status: 0 no tag is active on the server, or the server is not running; 1 the server did not confirm it; 2 wrong \
@@ -31,7 +31,8 @@ struct FailoverFenceCommand: AsyncParsableCommand {
 
     func run() async throws {
         let failure = try await options.service(node).fence(
-            node.plan(in: RunRecord.saved ?? RunRecord()), within: .seconds(timeout), EventPrinter(isJSON: false))
+            node.plan(in: RunRecord.saved ?? RunRecord()), at: node.plans[0], within: .seconds(timeout),
+            EventPrinter(isJSON: false))
         if let failure { throw CommandFailure(failure) }
     }
 }

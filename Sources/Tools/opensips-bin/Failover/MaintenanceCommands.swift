@@ -168,10 +168,6 @@ struct FailoverPauseCommand: AsyncParsableCommand {
 }
 
 extension AgentCall {
-    fileprivate var orders: [JSONValue] {
-        get async throws { try await object(.listOrders)["orders"]?.array ?? [] }
-    }
-
     /// Ends an order as soon as the agent sees nothing that speaks against it.
     fileprivate func end(_ route: AgentRoute, of argument: String = "", isForced: Bool, within limit: Duration)
         async throws

@@ -10,7 +10,7 @@ extension FuzzProperty {
         "failover", largestInput: 400,
         inputs: PlainInputs(examples: [
             Array(0...40), [0, 1, 0, 2, 0, 3, 0, 9, 0], Array("1 \(UInt64.max)".utf8), Array("2:1,2,3;1:4".utf8),
-            Array("active sound vip\n".utf8),
+            Array("active sound vip\nstarting - vip\n".utf8), Array("5 open 7 ended".utf8), Array("a\tb\n".utf8),
         ])
     ) { input throws(Violation) in
         var bench = FailoverBench(adopts: input.array.first.map { $0 >= 128 } ?? false)
@@ -21,12 +21,45 @@ extension FuzzProperty {
         try bench.settle()
         let bytes = input.array
         try require(TagReport(TagReport(bytes).value) == TagReport(bytes), "a report changed when it was repeated")
+        let settings = CommonSettings(value: CommonSettings(value: bytes).value)
+        try require(CommonSettings(value: settings.value) == settings, "settings changed when they were repeated")
+        if let waivers = Waivers(value: bytes) {
+            try require(Waivers(file: waivers.file(beside: 2), beside: 2) == waivers, "waivers changed in their file")
+        }
+        var pair = WaiverBench()
+        for byte in bytes { try pair.step(byte) }
         if let quorums = Quorum.list(bytes) {
             try require(Quorum.list(Quorum.text(of: quorums)) == quorums, "quorums changed when they were repeated")
         }
         if let order = Order(key: Array("failover/drain/7".utf8), value: bytes) {
             try require(Order(key: order.key, value: order.value) == order, "an order changed when it was repeated")
             try require(order.time < .max / 2, "no later order can replace this one")
+        }
+    }
+}
+
+/// Two servers whose orders and announcements arrive late, or never. A server that needs no majority must have no rival.
+private struct WaiverBench {
+    private var stored = [Waivers(), Waivers()]
+    /// All that each server has announced, and all orders about it.
+    private var announced: [[Waivers]] = [[Waivers()], [Waivers()]]
+    private var orders: [[Order]] = [[], []]
+
+    mutating func step(_ byte: UInt8) throws(Violation) {
+        let (own, other, age) = (Int(byte & 1), Int(~byte & 1), Int(byte >> 3) % 4)
+        if byte & 6 == 0 {
+            let count = orders[own].count
+            return orders[own].append(Order(.drain(Int32(own + 1), count % 2 == 0), at: UInt64(count + 1)))
+        }
+        var situation = Waivers.Situation()
+        situation.partner = announced[other].dropLast(age).last
+        situation.isPartnerAlive = byte & 32 == 0
+        situation.drain = orders[own].dropLast(byte & 64 == 0 ? 0 : 1).last
+        situation.partnersDrain = orders[other].dropLast(byte & 128 == 0 ? 0 : 1).last
+        stored[own] = stored[own].next(in: situation)
+        announced[own].append(stored[own])
+        for (holder, giver) in [(own, other), (other, own)] {
+            try require(!stored[holder].held.isOpen || stored[giver].given.isOpen, "a waiver has ended too early")
         }
     }
 }

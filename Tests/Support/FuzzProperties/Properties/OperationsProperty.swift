@@ -1,4 +1,6 @@
 import AgentProtocol
+import BINAnalysis
+import BINCapture
 import BINProvisioning
 import BINWire
 
@@ -34,6 +36,9 @@ extension FuzzProperty {
         guard case .replace(let file)? = history.takeWrite() else { throw Violation("the first write must be whole") }
         try require((try? copy.read(file)) == true && copy.entries.count == history.entries.count, "entries were lost")
         try require(copy.entries.joined.count <= copy.entries.count, "joining has added entries")
+        let packets = EarlierPackets(file: Array("opensips-bin packets 1\n".utf8) + bytes)
+        let memory = MemberHistory(at: IPEndpoint(.unspecified, port: 0), since: .now)
+        try require(EarlierPackets(file: packets.file(followedBy: memory)).bytes == packets.bytes, "packets were lost")
         if let former = try? Presence(bytes: bytes) {
             var present = Presence(boot: "", at: 20)
             let entries = [present.follow(former), present.note(serverRun: 15...20)].compactMap(\.self)

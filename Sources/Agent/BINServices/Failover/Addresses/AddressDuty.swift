@@ -18,6 +18,8 @@ struct AddressDuty: Sendable {
     private var failures: [AddressKeeper.Action: (reason: String, since: TimePoint)] = [:]
     /// Whether the host has the address for its tag.
     private(set) var isHeld = false
+    /// When the address last got a limited lifetime; nil if it has none.
+    private var limitedAt: TimePoint?
 
     /// The time for which adding must fail before another server should have the tag.
     private static let patience = Duration.seconds(1)
@@ -45,14 +47,14 @@ struct AddressDuty: Sendable {
                 break
             }
             let (wish, voters) = await node.wish(forAddressOf: tag)
-            isHeld = wish == .present && interface?.address == .usable
+            isHeld = (wish == .present || wish == .silent) && interface?.address == .usable
             let action = keeper.review(wish, interface, voters: voters, at: clock.now)
             if wish != .present || isHeld { failures[.add] = nil }
             if !isHeld || interface?.hasCarrier == false { failures[.announce] = nil }
             if action != .remove { failures[.remove] = nil }
             var hasChanged = false
             if let action { hasChanged = await perform(action) && action != .announce }
-            link = await check(interface)
+            link = await check(interface, isDoubted: await node.isDoubted(tag))
             guard hasChanged else { break }
         }
         if let (reason, since) = failures[.add], .now - since >= Self.patience {
@@ -60,7 +62,22 @@ struct AddressDuty: Sendable {
         } else if isHeld {
             await node.setWork(.address, of: tag, failure: nil)
         }
+        if isHeld { await limitLifetime(isPaused: await node.isPaused) } else { limitedAt = nil }
         await node.noteAddress(of: tag, isHeld: isHeld, link: link, faults)
+    }
+
+    /// Lets the kernel remove the address if this process dies, unless systemd sees to that. A pause must outlast the process.
+    mutating func limitLifetime(isPaused: Bool) async {
+        let longest = max(commands.plan.lease * 5, .seconds(5))
+        let lifetime = isPaused || ServiceManager.isPresent ? nil : longest
+        let isDue = lifetime == nil ? limitedAt != nil : limitedAt.map { .now - $0 >= longest / 5 } ?? true
+        guard isDue else { return }
+        do {
+            try await Self.call { [address] host throws(SystemError) in try host.limit(address, to: lifetime) }
+            limitedAt = lifetime == nil ? nil : .now
+        } catch {
+            // The next review tries again, or adds the address anew.
+        }
     }
 
     private static func call<Value: Sendable>(
@@ -85,8 +102,8 @@ struct AddressDuty: Sendable {
         return true
     }
 
-    private mutating func check(_ interface: InterfaceState?) async -> ServerHealth.Outcome {
-        if watch.needsNeighbours(of: interface, isOwner: isHeld, at: clock.now) {
+    private mutating func check(_ interface: InterfaceState?, isDoubted: Bool) async -> ServerHealth.Outcome {
+        if watch.needsNeighbours(of: interface, isOwner: isHeld, isDoubted: isDoubted, at: clock.now) {
             let known = try? await Self.call { [address] host throws(SystemError) in try host.neighbours(of: address) }
             for neighbour in watch.take(known ?? [], at: clock.now) {
                 do {
@@ -102,7 +119,7 @@ struct AddressDuty: Sendable {
         guard interface.hasCarrier else {
             return .failed(interface.isUp ? "\(name) has no carrier" : "\(name) is down")
         }
-        return watch.isCutOff ? .failed("\(name) receives nothing, and its neighbours do not answer") : .passed
+        return watch.isCutOff ? .failed("the neighbours of \(name) do not answer") : .passed
     }
 
     private var faults: [TagFault] {

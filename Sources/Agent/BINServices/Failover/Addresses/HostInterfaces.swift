@@ -11,6 +11,8 @@ package protocol HostInterfaces: Sendable {
     /// Returns nil if the host has no such interface.
     func state(of floating: TagAddress) throws(SystemError) -> InterfaceState?
     func perform(_ action: AddressKeeper.Action, on floating: TagAddress) throws(SystemError)
+    /// Lets the system remove an address that the interface has, after a time; nil for never.
+    func limit(_ floating: TagAddress, to lifetime: Duration?) throws(SystemError)
 
     /// Returns the neighbours on the interface of an address, the most recently used one first.
     func neighbours(of floating: TagAddress) throws(SystemError) -> [NeighbourWatch.Neighbour]

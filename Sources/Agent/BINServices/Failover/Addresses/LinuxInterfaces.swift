@@ -50,34 +50,48 @@ struct LinuxInterfaces: HostInterfaces {
 
     func perform(_ action: AddressKeeper.Action, on floating: TagAddress) throws(SystemError) {
         switch action {
-        case .add: try add(floating)
+        case .add: try add(floating, prefix: floating.prefixLength)
         case .announce: try AddressAnnouncement(floating).send()
         case .remove: do { try remove(floating) } catch  where [ENODEV, EADDRNOTAVAIL].contains(error.code) {}
         }
     }
 
-    private func add(_ floating: TagAddress) throws(SystemError) {
-        var fixed = Self.address(floating, prefix: floating.prefixLength, on: try floating.interfaceIndex)
-        var attributes = RouteSocket.attribute(2, floating.address.networkBytes)
-        if floating.address.isIPv6 {
-            // IFA_F_NODAD makes the address usable at once. Without a preferred lifetime, it is never chosen as the source
-            // of other connections.
-            fixed[2] = 2
-            attributes += RouteSocket.attribute(6, [0, UInt32.max, 0, 0].flatMap { [UInt8](littleEndian: $0) })
+    func limit(_ floating: TagAddress, to lifetime: Duration?) throws(SystemError) {
+        let socket = try RouteSocket()
+        let index = try floating.interfaceIndex
+        for entry in try entries(of: floating, on: index, socket) {
+            protectOthers(from: entry, of: floating, on: index, socket)
+            let seconds = lifetime.map { UInt32(clamping: $0.components.seconds) } ?? .max
+            try add(floating, prefix: UInt8(entry.number(at: 1, width: 1)), seconds: seconds)
         }
+    }
+
+    private func add(_ floating: TagAddress, prefix: UInt8, seconds: UInt32 = .max) throws(SystemError) {
+        var fixed = Self.address(floating, prefix: prefix, on: try floating.interfaceIndex)
+        // IFA_F_NODAD makes an address of IPv6 usable at once. Without a preferred lifetime, it is never chosen as the source
+        // of other connections.
+        if floating.address.isIPv6 { fixed[2] = 2 }
+        let lifetimes = [floating.address.isIPv6 ? 0 : seconds, seconds, 0, 0].flatMap { [UInt8](littleEndian: $0) }
+        // The attributes are IFA_LOCAL and IFA_CACHEINFO.
+        let attributes = RouteSocket.attribute(2, floating.address.networkBytes) + RouteSocket.attribute(6, lifetimes)
         try RouteSocket().ask(Request.newAddress, flags: RouteSocket.createOrReplace, fixed, attributes)
+    }
+
+    /// Linux removes all secondary addresses of a subnet with the first one, unless promote_secondaries is set.
+    private func protectOthers(
+        from entry: RouteSocket.Message, of floating: TagAddress, on index: UInt32, _ socket: borrowing RouteSocket
+    ) {
+        guard !floating.address.isIPv6, entry.number(at: 2, width: 1) & 1 == 0 else { return }
+        // The attributes are IFLA_AF_SPEC, AF_INET, IFLA_INET_CONF and IPV4_DEVCONF_PROMOTE_SECONDARIES.
+        let setting = [20, 1, 2, 26].reduce([1, 0, 0, 0]) { RouteSocket.attribute($1, $0) }
+        _ = try? socket.ask(Request.setLink, Self.link(index), setting)
     }
 
     private func remove(_ floating: TagAddress) throws(SystemError) {
         let socket = try RouteSocket()
         let index = try floating.interfaceIndex
         for entry in try entries(of: floating, on: index, socket) {
-            // Linux removes all secondary addresses of a subnet with the first one, unless promote_secondaries is set.
-            if !floating.address.isIPv6, entry.number(at: 2, width: 1) & 1 == 0 {
-                // The attributes are IFLA_AF_SPEC, AF_INET, IFLA_INET_CONF and IPV4_DEVCONF_PROMOTE_SECONDARIES.
-                let setting = [20, 1, 2, 26].reduce([1, 0, 0, 0]) { RouteSocket.attribute($1, $0) }
-                _ = try? socket.ask(Request.setLink, Self.link(index), setting)
-            }
+            protectOthers(from: entry, of: floating, on: index, socket)
             let fixed = Self.address(floating, prefix: UInt8(entry.number(at: 1, width: 1)), on: index)
             try socket.ask(Request.deleteAddress, fixed, RouteSocket.attribute(2, floating.address.networkBytes))
         }

@@ -68,6 +68,11 @@ final class TagAddresses: Sendable {
             entry.progress.update { ($0.done, $0.isHeld) = (number, duty.isHeld) }
             try? await Task.wait(for: Self.pause)
         } while (try? await entry.alarm.wait(until: .now + duty.timeToNextReview)) != nil
-        if duty.isKept, await !node.isPaused { await commands.removeAddress(of: tag) }
+        guard duty.isKept else { return }
+        if await node.isPaused {
+            await duty.limitLifetime(isPaused: true)
+        } else {
+            await commands.removeAddress(of: tag)
+        }
     }
 }

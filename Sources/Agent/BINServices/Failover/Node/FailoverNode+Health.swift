@@ -50,6 +50,7 @@ extension FailoverNode {
     /// - Parameter isHeld: whether the host has the address for the tag.
     package func noteAddress(of tag: WireName, isHeld: Bool, link: ServerHealth.Outcome, _ faults: [TagFault]) {
         if isHeld { heldAddresses.insert(tag) } else { heldAddresses.remove(tag) }
+        if isHeld { servedElsewhere.remove(tag) }
         addressFaults[tag] = faults
         act { $0.checked(.link, of: tag, link, at: $1) }
     }
@@ -65,7 +66,26 @@ extension FailoverNode {
         return entry.isActive && entry.isSound ? owner : nil
     }
 
-    func noteReach(of tag: WireName, _ fault: TagFault?) { reachFaults[tag] = fault }
+    /// Returns whether this node needs to know that the address of a tag answers, also while its owner is silent.
+    func awaitsOwner(of tag: WireName) -> Bool { stalls.isUnsteady(at: clock.now) && !heldAddresses.contains(tag) }
+
+    func noteReach(of tag: WireName, isServed: Bool, _ fault: TagFault?) {
+        reachFaults[tag] = fault
+        if isServed { servedElsewhere.insert(tag) } else { servedElsewhere.remove(tag) }
+    }
+
+    package func set(_ mark: TagReport.Mark, of tag: WireName, to isSet: Bool) {
+        act { $0.set(mark, of: tag, to: isSet, at: $1) }
+    }
+
+    /// Returns whether another server gets no answer from the address of a tag.
+    func isDoubted(_ tag: WireName) -> Bool { keeper.tags.contains { $0.name == tag && $0.isDoubted } }
+
+    /// Returns whether phones should come to this host for a tag.
+    func serves(_ tag: WireName) async -> Bool {
+        await checkLeases()
+        return keeper.isSoundOwner(of: tag)
+    }
 
     /// Call this after each probe.
     func noteProbe(of tag: WireName?, _ outcome: ServerHealth.Outcome, _ fault: TagFault?) {

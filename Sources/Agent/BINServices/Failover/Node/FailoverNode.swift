@@ -49,6 +49,8 @@ package actor FailoverNode: Service {
         package var addresses: [WireName: IPAddress] = [:]
         /// The file that keeps drained servers over a restart of all nodes.
         package var orderFile: String?
+        /// The file that keeps the ``Waivers``; nil to give and take none.
+        package var waiverFile: String?
         /// The file that lists trunks while they are switched off and on.
         package var trunkFile: String?
 
@@ -96,7 +98,15 @@ package actor FailoverNode: Service {
     /// The tags whose addresses this host has for them.
     var heldAddresses: Set<WireName> = []
     private(set) var hasBegun = false
-    private(set) var isAlone = false
+    /// The stored state.
+    var waivers = Waivers()
+    /// The reasons why this node needs no majority.
+    private var lone = (isOrdered: false, isUnrivalled: false)
+    private(set) var stalls: StallWatch
+    /// The tags whose addresses have answered the latest probe of this node on another host.
+    var servedElsewhere: Set<WireName> = []
+    /// The tags that this node leaves to a silent owner for a while.
+    private var awaited: Set<WireName> = []
     private var syncAskedAt: Instant?
     private var lastFailure: ManagementError?
     /// For each tag of this server, the more preferred server that could have it, and since when.
@@ -117,6 +127,7 @@ package actor FailoverNode: Service {
         orders = gossip.stateChanges()
         (actions, queue) = AsyncStream.makeStream()
         startedAt = clock.now
+        stalls = StallWatch(lease: configuration.lease)
         var timing = TagKeeper.Timing(lease: configuration.lease)
         timing.work = configuration.workLimit
         timing.handover += configuration.lastResortLimit
@@ -130,6 +141,7 @@ package actor FailoverNode: Service {
     /// Whether the server can have tags now, and the reason if it cannot.
     package var readiness: TagKeeper.Readiness { keeper.readiness }
     package var isPaused: Bool { keeper.isPaused }
+    var isAlone: Bool { lone.isOrdered || lone.isUnrivalled }
 
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
     package func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
@@ -160,6 +172,7 @@ package actor FailoverNode: Service {
     /// Runs until the task is cancelled or a graceful shutdown begins. A graceful shutdown hands the tags over first.
     package func run() async {
         await restoreOrders()
+        await restoreWaivers()
         for tag in configuration.tags where configuration.adopts {
             if await !gossip.wasRequested(tag) { keeper.adopt(tag) }
         }
@@ -170,6 +183,7 @@ package actor FailoverNode: Service {
             act { _, _ in }
             group.addTask { await self.followLeases() }
             group.addTask { await self.followOrders() }
+            group.addTask { await self.keepWaivers() }
             group.addTask { await self.watchServer() }
             group.addTask { await self.keepTime() }
             if let sip = configuration.sip { group.addTask { await ServerProber(self, own: sip).run() } }
@@ -194,7 +208,9 @@ package actor FailoverNode: Service {
     }
 
     func act(_ body: (inout TagKeeper, Instant) -> Void) {
-        body(&keeper, clock.now)
+        let now = clock.now
+        stalls.noteStep(at: now)
+        body(&keeper, now)
         for action in keeper.actions { queue.yield(action) }
         keeper.actions.removeAll(keepingCapacity: true)
     }
@@ -205,10 +221,10 @@ package actor FailoverNode: Service {
         for await event in gossipEvents {
             switch event.event {
             case .acquired(let tag, let fence):
-                guard await gossip.owns(tag) == fence else { continue }
+                guard await gossip.owns(tag) == fence, lease(on: tag) != fence else { continue }
                 act { $0.acquired(tag, fence: fence, at: $1) }
             case .lost(let tag, let reason):
-                act { $0.lost(tag, at: $1) }
+                await checkLeases()
                 await noteLoss(of: tag, reason)
             default: break
             }
@@ -220,6 +236,7 @@ package actor FailoverNode: Service {
             act { $0.setPaused(configuration.isPaused(), at: $1) }
             act { $0.tick(at: $1) }
             await followLoneOrder()
+            await awaitSilentOwners()
             await checkLeases()
             await exchangeReports()
             await announceReasons()
@@ -228,21 +245,49 @@ package actor FailoverNode: Service {
         }
     }
 
+    private func lease(on tag: WireName) -> UInt64? { keeper.tags.first { $0.name == tag }?.lease }
+
     /// Ends the work of each tag whose lease has ended. Events are not enough for that, because they wait until the
     /// memory file is written.
     func checkLeases() async {
         for tag in keeper.tags {
-            guard let lease = tag.lease, await gossip.owns(tag.name) != lease else { continue }
-            act { keeper, now in
-                if keeper.tags.first(where: { $0.name == tag.name })?.lease == lease { keeper.lost(tag.name, at: now) }
+            guard let lease = tag.lease, case let present = await gossip.owns(tag.name), present != lease,
+                self.lease(on: tag.name) == lease
+            else { continue }
+            // A lone owner that has just exceeded a rival may use its new number only after a write.
+            if present == nil, await gossip.read({ $0.owns(tag.name, at: $1) != nil }), isAlone { continue }
+            stalls.noteStep(at: clock.now)
+            if let present {
+                act { $0.acquired(tag.name, fence: present, at: $1) }
+            } else if stalls.hasJustStalled(at: clock.now) {
+                act { $0.lostInStall(tag.name, at: $1) }
+            } else {
+                act { $0.lost(tag.name, at: $1) }
             }
         }
     }
 
+    /// Hosts that all stand still now and then would keep taking the address from each other, although it answers.
+    private func awaitSilentOwners() async {
+        let present = stalls.isUnsteady(at: clock.now) ? servedElsewhere : []
+        for tag in exchange(&awaited, with: present).symmetricDifference(present) {
+            await gossip.setPatience(present.contains(tag) ? configuration.lease * 2 : .zero, for: tag)
+        }
+    }
+
+    func setUnrivalled(_ isUnrivalled: Bool) async {
+        if exchange(&lone.isUnrivalled, with: isUnrivalled) != isUnrivalled { await announceLoneOwnership() }
+    }
+
+    private func announceLoneOwnership() async {
+        await gossip.setAlone(lone.isOrdered ? .ordered : lone.isUnrivalled ? .unrivalled : nil)
+    }
+
     private func followLoneOrder() async {
         let isOrdered = configuration.isAlone()
-        if exchange(&isAlone, with: isOrdered) != isOrdered { await gossip.setAlone(isOrdered) }
-        guard isOrdered, await gossip.hasRegainedMajority else { return }
+        if exchange(&lone.isOrdered, with: isOrdered) != isOrdered { await announceLoneOwnership() }
+        // The order ends a waiver of this node, and so must last until that is stored.
+        guard isOrdered, !waivers.given.isOpen, await gossip.hasRegainedMajority else { return }
         configuration.logger.notice("the majority has returned, so this node no longer owns its tags alone")
         configuration.endAlone()
     }

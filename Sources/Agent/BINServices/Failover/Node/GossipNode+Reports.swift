@@ -28,6 +28,12 @@ extension GossipNode {
             view.hasAlternative =
                 !view.lacksSyncedAlternative || readiness.contains(Array(TagKeeper.Readiness.unsynced([]).word.utf8))
             view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state ?? (isAlone ? .backup : nil) == .backup }
+            view.hasOwner = servers.contains { member.owner(of: flag.name)?.node == $0 }
+            view.isUnreached = servers.contains { reports[$0]?[flag.name]?.marks.contains(.unreached) == true }
+            view.lacksSockets = servers.allSatisfy { server in
+                let latest = reports[server] ?? value(TagReport.key, of: server).map(TagReport.init)
+                return latest?[flag.name]?.marks.contains(.socketless) == true
+            }
             view.wasRequested = member.wasRequested(flag.name)
             view.lacksMajority = !isAlone && lacksMajority(for: flag)
             return (flag.name, view)
@@ -35,14 +41,17 @@ extension GossipNode {
     }
 
     func voters(heardFor tag: WireName) -> Set<Int32> {
-        Set(
-            (tagFlags.first { $0.name == tag }?.electors ?? []).filter {
-                $0 == configuration.member.node || isAlive($0)
-            })
+        Set((tagFlags.first { $0.name == tag }?.electors ?? []).filter(isHeard))
     }
 
-    func setAlone(_ isAlone: Bool) {
-        for flag in tagFlags { act { member, now in member.setAlone(isAlone, for: flag.name, at: now) } }
+    func setAlone(_ lone: LoneOwnership?) {
+        for flag in tagFlags where flag.preferred.contains(configuration.member.node) {
+            act { member, now in member.setAlone(lone, for: flag.name, at: now) }
+        }
+    }
+
+    func setPatience(_ patience: Duration, for tag: WireName) {
+        act { member, now in member.setPatience(patience, for: tag, at: now) }
     }
 
     /// Whether a majority decides again about each tag that this node can have.
@@ -51,11 +60,13 @@ extension GossipNode {
             .allSatisfy { !lacksMajority(for: $0) && member.isDecided($0.name, at: clock.now) }
     }
 
-    private var tagFlags: [FlagConfiguration] { configuration.member.flags.filter { !$0.isOfPrograms } }
+    var tagFlags: [FlagConfiguration] { configuration.member.flags.filter { !$0.isOfPrograms } }
 
     private func lacksMajority(for flag: FlagConfiguration) -> Bool {
-        flag.policy == .quorum && flag.electors.count { $0 == configuration.member.node || isAlive($0) } < flag.majority
+        flag.policy == .quorum && flag.electors.count(where: isHeard) < flag.majority
     }
+
+    func isHeard(_ node: Int32) -> Bool { node == configuration.member.node || isAlive(node) }
 
     private func isAlive(_ node: Int32) -> Bool { member.isAlive(node) }
 }

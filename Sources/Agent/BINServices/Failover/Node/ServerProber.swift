@@ -1,3 +1,4 @@
+import BINCapture
 import BINFailover
 import BINManagement
 import BINMessages
@@ -42,21 +43,30 @@ struct ServerProber: Sendable {
     /// A server starts its workers one after the other, so the list is read often at first.
     private func listSockets() async throws {
         guard let client = node.server as? ManagementClient else { return }
-        var (pause, next) = (lease / 4, TimePoint.now)
+        var (pause, next, start) = (lease / 4, TimePoint.now, TimePoint.now)
         while true {
             if await !node.serverAnswers {
-                (pause, next) = (lease / 4, .now)
+                (pause, next, start) = (lease / 4, .now, .now)
             } else if next <= .now {
-                if let listed = try? await client.udpSockets(within: lease / 2) {
-                    let addresses = await BlockingWork.run { [machine = Current.machine] _ in
-                        Set(machine.addresses.keys)
-                    }
-                    sockets.update { $0 = Sockets(listed: listed, hostAddresses: addresses) }
-                }
-                (pause, next) = (min(pause * 2, .seconds(30)), .now + pause)
+                var isComplete = true
+                if let listed = try? await client.udpSockets(within: lease / 2) { isComplete = await take(listed) }
+                let isStarting = !isComplete && .now - start < lease * 2
+                (pause, next) = isStarting ? (pause, .now) : (min(pause * 2, .seconds(30)), .now + pause)
             }
             try await Task.wait(for: lease / 4)
         }
+    }
+
+    /// Returns whether the server has a socket at each floating address.
+    private func take(_ listed: [IPEndpoint]) async -> Bool {
+        let floating = node.configuration.addresses
+        let (addresses, unserved) = await BlockingWork.run { [machine = Current.machine] _ in
+            let withoutUDP = floating.values.filter { address in !listed.contains { $0.serves(address) } }
+            return (Set(machine.addresses.keys), withoutUDP.filter { !machine.takesSIPOverTCP(at: $0) })
+        }
+        sockets.update { $0 = Sockets(listed: listed, hostAddresses: addresses) }
+        for (tag, address) in floating { await node.set(.socketless, of: tag, to: unserved.contains(address)) }
+        return unserved.isEmpty
     }
 
     /// The socket that shows whether the server works, also while it is a backup; nil if it has none.
@@ -117,30 +127,37 @@ struct ServerProber: Sendable {
         }
     }
 
-    /// Reports it when the address of a tag answers no longer, although another node has it and seems sound.
+    /// Asks the address of a tag while another node has it. If that node seems sound, silence makes it test its network.
     private func probeOwner(of tag: WireName, at address: IPAddress) async throws {
         var history = ProbeHistory()
         while true {
-            let start = TimePoint.now
+            let (start, owner, isAwaited) = await (TimePoint.now, node.soundOwner(of: tag), node.awaitsOwner(of: tag))
+            let sockets = owner != nil || isAwaited ? targets(at: address) ?? [] : []
+            var replies = try await ask(sockets, within: lease / 8)
+            if replies.contains(where: { $0.reply == .silent }) {
+                await node.set(.unreached, of: tag, to: owner != nil && replies.allSatisfy { $0.reply == .silent })
+                replies = try await ask(sockets, within: lease * 3 / 8)
+            }
+            // If this process has stood still, the answers may be waiting for it.
+            guard .now - start < lease else { continue }
+            let isServed = replies.contains { $0.reply == .answered }
+            if isServed || owner == nil { await node.set(.unreached, of: tag, to: false) }
             var fault: TagFault?
-            if let owner = await node.soundOwner(of: tag) {
+            if let owner, await node.soundOwner(of: tag) == owner {
                 history.noteAddresses(of: await node.heldAddresses.subtracting([tag]))
-                let replies = try await ask(targets(at: address) ?? [])
-                if await node.soundOwner(of: tag) == owner, let socket = history.take(replies) {
-                    fault = TagFault(
-                        .unreachable,
-                        "\(socket) does not answer over the network, although node \(owner) has that address")
+                fault = history.take(replies).map {
+                    TagFault(
+                        .unreachable, "\($0) does not answer over the network, although node \(owner) has that address")
                 }
             }
-            await node.noteReach(of: tag, fault)
-            try await Task.wait(until: start + (history.ignoring.isEmpty ? lease / 2 : Self.longPause))
+            await node.noteReach(of: tag, isServed: isServed, fault)
+            let pause = !history.ignoring.isEmpty ? Self.longPause : isAwaited ? lease / 4 : lease / 2
+            try await Task.wait(until: start + pause)
         }
     }
 
-    private func ask(_ sockets: [HostAndPort]) async throws -> Replies {
-        let answers = try await sockets.concurrentMap { [lease] in
-            await SIPProbe(server: $0).isAnswered(within: lease / 2)
-        }
+    private func ask(_ sockets: [HostAndPort], within timeout: Duration) async throws -> Replies {
+        let answers = try await sockets.concurrentMap { await SIPProbe(server: $0).isAnswered(within: timeout) }
         try Task.checkCancellation()
         return zip(sockets, answers).map { ($0, $1 ? .answered : .silent) }
     }
@@ -148,7 +165,7 @@ struct ServerProber: Sendable {
     private func probe(_ sockets: [HostAndPort], _ history: inout ProbeHistory, cause: (HostAndPort) -> String)
         async throws -> ServerHealth.Outcome
     {
-        var replies = try await ask(sockets)
+        var replies = try await ask(sockets, within: lease / 2)
         for (index, (socket, reply)) in replies.enumerated() where reply == .silent && !history.isProven(socket) {
             if try await staysUnread(socket) { replies[index].reply = .unread }
         }
@@ -179,6 +196,16 @@ extension IPEndpoint {
     /// Returns whether a socket at this endpoint receives the packets for an address.
     fileprivate func serves(_ other: IPAddress) -> Bool {
         address == other || address.high == 0 && address.low == 0 && address.isIPv6 == other.isIPv6
+    }
+}
+
+extension LocalMachine {
+    /// Servers do not list their TCP sockets. One for all addresses counts only at a port of SIP, because it may be another program's.
+    fileprivate func takesSIPOverTCP(at address: IPAddress) -> Bool {
+        sockets(withIPv6: address.isIPv6)?.sockets.contains { socket in
+            let isForSIP = socket.local.address == address || [5060, 5061].contains(socket.local.port)
+            return socket.isListening && socket.local.serves(address) && isForSIP
+        } ?? true
     }
 }
 

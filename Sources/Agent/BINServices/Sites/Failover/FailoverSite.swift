@@ -14,6 +14,7 @@ import Phrases
 /// | `GET /failover` | an object with the tags and their owners, the nodes and their servers, `problems` and `notes` |
 /// | `PUT /tags/TAG` | moves a tag to the node whose ID is the request body |
 /// | `PUT /drained/NODE` | withdraws a server from all tags; `DELETE /drained/NODE` ends that |
+/// | `GET /serving/TAG` | status 200 if this server has the tag and is sound, otherwise 503 |
 /// | `/members`, `/owners`, `/state`, `/events` | as for a ``GossipSite`` |
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
 /// | `GET /healthz` | status 200 if this node votes, its server can have tags, and there are no problems; otherwise 503 |
@@ -47,6 +48,7 @@ package struct FailoverSite: Sendable {
     package static let routes =
         [
             HTTPRoute(.GET, FailoverRoute.status, needs: .status),
+            HTTPRoute(.GET, FailoverRoute.serving + "{tag}", needs: .health),
             HTTPRoute(.PUT, FailoverRoute.tags + "{tag}", needs: .write),
             HTTPRoute(.PUT, FailoverRoute.drained + "{node}", needs: .write),
             HTTPRoute(.DELETE, FailoverRoute.drained + "{node}", needs: .write),
@@ -63,6 +65,14 @@ package struct FailoverSite: Sendable {
         case (_, "/healthz"):
             let problem = await statuses().lazy.flatMap { $0.ownProblems + $0.problems }.first
             return problem.map { .text(.serviceUnavailable, $0) } ?? .text(.ok, "ok")
+        case _ where request.path.hasPrefix(FailoverRoute.serving):
+            let (name, cluster) = subject(of: request.path.dropFirst(FailoverRoute.serving.count))
+            guard let found = await clusters(cluster, where: { $0.name == WireName(name) }).first else {
+                return .text(.notFound, "there is no such tag")
+            }
+            let serves = await found.cluster.node?.serves(found.flag.name) == true
+            return serves
+                ? .text(.ok, "ok") : .text(.serviceUnavailable, "this server is not the sound owner of the tag")
         case (.PUT, _) where request.path.hasPrefix(FailoverRoute.tags):
             let (name, cluster) = subject(of: request.path.dropFirst(FailoverRoute.tags.count))
             let tag = WireName(name)

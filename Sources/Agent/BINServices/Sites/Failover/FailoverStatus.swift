@@ -78,6 +78,11 @@ struct FailoverStatus: Sendable {
     /// Returns why this node takes no order to move a tag; nil if it does.
     func refusal(toMove name: WireName, to server: Int32) -> String? {
         if let reason = obstacle(for: server) { return "server \(server) cannot take the tag, because \(reason)" }
+        if let states = tags.first(where: { $0.flag.name == name })?.states, let state = states[server],
+            state.marks.contains(.socketless), !state.isSound
+        {
+            return "server \(server) cannot take the tag, because it has no SIP socket at its address"
+        }
         // The order would wait for the end of the split, and then take the tag from a healthy owner. Nodes that have yet to
         // start ignore it (FO-9).
         let hasLostNodes = members.contains { $0.status != .alive }
@@ -127,7 +132,13 @@ struct FailoverStatus: Sendable {
         let ownerless = known.filter { $0.owner == nil && $0.activeOn.isEmpty && !isOutOfSight($0) }.map {
             TagFailure.noOwner("\($0.flag.name)", hasMajority: hasMajority(for: $0), causes: causes($0))
         }
-        return ownerless + ownFailures + (planProblems + differentPlans).map(TagFailure.plan)
+        let abandoned = members.filter { $0.status != .alive && $0.status != .left }.flatMap { member in
+            let report = member.value(TagReport.key).map(TagReport.init)
+            return tags.filter { report?[$0.flag.name]?.isActive == true }.map {
+                TagFailure.abandoned("\($0.flag.name)", by: member.node)
+            }
+        }
+        return ownerless + abandoned + ownFailures + (planProblems + differentPlans).map(TagFailure.plan)
     }
 
     /// Returns why each server does not take a tag, as sentences.
@@ -154,6 +165,11 @@ struct FailoverStatus: Sendable {
             notes.append("the script of server \(member.node) cannot use the shared state, because \(reason)")
         }
         notes += differentPlans
+        for tag in tags {
+            notes += tag.states.filter { $0.value.marks.contains(.starting) }.keys.sorted().map {
+                "the command 'started' of the tag \(tag.flag.name) still runs on server \($0)"
+            }
+        }
         let unsound = Set(tags.flatMap { $0.states.filter { !$0.value.isSound }.keys }).filter {
             obstacle(for: $0) == nil
         }.sorted()
@@ -163,13 +179,19 @@ struct FailoverStatus: Sendable {
             }
     }
 
-    /// A sentence if the nodes have different plans.
+    /// A sentence for each difference between the plans of the nodes.
     private var differentPlans: [String] {
-        let plans = Dictionary(grouping: members.filter { $0.status == .alive }) { $0.value(FailoverSite.planKey) }
+        let alive = members.filter { $0.status == .alive }
+        let plans = Dictionary(grouping: alive) { $0.value(FailoverSite.planKey) }
         let parts = plans.compactMap { plan, members in
             plan.map { "\(String(decoding: $0, as: UTF8.self)) on \(Self.list(members.map(\.node)))" }
         }
-        return parts.count > 1 ? ["the plans differ: \(parts.sorted().joined(separator: "; "))"] : []
+        var settings: [Int32: CommonSettings] = [:]
+        for member in alive {
+            settings[member.node] = member.value(CommonSettings.key).map(CommonSettings.init(value:))
+        }
+        return (parts.count > 1 ? ["the plans differ: \(parts.sorted().joined(separator: "; "))"] : [])
+            + CommonSettings.differences(among: settings)
     }
 
     /// The first reason why a tag may not move after the next failure; nil without such a reason.

@@ -14,6 +14,8 @@ package enum TagFailure: Hashable, Sendable {
     case noOwner(String, hasMajority: Bool, causes: [String])
     /// Adding the address of a tag, or its command `started`, has failed on this node.
     case work(TagKeeper.Work, of: String, reason: String, CommandState)
+    /// The process of a node has fallen silent while its server had the tag.
+    case abandoned(String, by: Int32)
     case fault(TagFault)
     /// The plan does not fit the server or the other nodes, as a sentence.
     case plan(String)
