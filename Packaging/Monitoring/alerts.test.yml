@@ -32,12 +32,20 @@ tests:
               summary: "a has had no link to node 2 for two minutes."
               description: "'opensips-bin doctor' names the cause, and the phones and calls that are missing on other nodes."
 
-  - name: findings, of which only critical ones matter
+  - name: each finding that makes the status faulty
     interval: 15s
     input_series:
       - {series: 'bin_doctor_findings{instance="a", rule="one-way-link", severity="critical"}', values: "1x40"}
       - {series: 'bin_doctor_findings{instance="a", rule="slow-link", severity="warning"}', values: "1x40"}
+      - {series: 'bin_doctor_findings{instance="a", rule="known-bugs", severity="notice"}', values: "1x40"}
     alert_rule_test:
+      - eval_time: 6m
+        alertname: BINWarning
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, rule: slow-link}
+            exp_annotations:
+              summary: "The doctor found slow-link."
+              description: "'opensips-bin doctor --explain slow-link' shows the effect and the remedy."
       - eval_time: 2m
         alertname: BINFinding
         exp_alerts:

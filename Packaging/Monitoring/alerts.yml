@@ -27,6 +27,15 @@ groups:
           summary: "The doctor found {{ $labels.rule }}."
           description: "'opensips-bin doctor --explain {{ $labels.rule }}' shows the effect and the remedy."
 
+      # Each warning makes the status faulty, too.
+      - alert: BINWarning
+        expr: sum by (instance, rule) (bin_doctor_findings{severity="warning"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The doctor found {{ $labels.rule }}."
+          description: "'opensips-bin doctor --explain {{ $labels.rule }}' shows the effect and the remedy."
+
       - alert: BINHostUnknown
         expr: bin_agent_hosts_unknown > 0
         for: 5m

@@ -2,6 +2,7 @@ import BINFormats
 public import BINMessages
 package import BINWire
 package import ManagementProtocol
+import ServerFacts
 
 extension ManagementClient: ServerManagement {
     /// The client for requests about tags. During a long list, a server cannot take a tag, and must not seem ready.
@@ -69,6 +70,14 @@ extension ManagementClient {
         async throws(ManagementError)
     {
         try await result(of: .reload(textTable: name, in: folder), within: timeout)
+    }
+
+    /// Makes examinations list the connections of phones, as long as the server has phones that need one.
+    package func noteConnectedPhones(exist: Bool) { traits.change { $0.hasConnectedPhones = exist } }
+
+    /// Returns the remote ends of the connections with phones; nil if they are too many.
+    package func sipConnections(within timeout: Duration) async throws(ManagementError) -> Set<String>? {
+        try await remoteEndpoints(over: ServerSettings.Socket.streams, limit: 2 * Self.casualListLimit, within: timeout)
     }
 
     /// Returns the remote ends of the server's connections, as `ADDRESS:PORT`; nil if they reach the limit.

@@ -25,6 +25,8 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         var hasShownContacts = false
         /// Whether it has taken long to count the bytes in its UDP sockets.
         var countsBytesSlowly = false
+        /// Whether it is known to have phones that need a connection.
+        var hasConnectedPhones = false
         /// The `reply_dir` of `mi_fifo`.
         var replyFolder: String?
     }

@@ -64,6 +64,7 @@ import Testing
         (calls + "profiles_no_value='all'", "set_dlg_profile('all/b');", "declares it as all"),
         (calls, "create_dialog(); set_dlg_sharing_tag('vip');", "which no node declares"),
         (calls + "\npua\npua_dialoginfo", "", "pua has no cluster_id"),
+        ("presence cluster_id=1 cluster_federation_mode='full-sharing'" + url, "", "has no cluster_be_active_shtag"),
     ])
     func `a setting without its effect is a warning`(modules: String, route: String, words: String) {
         let cluster = pair(modules, route: route)

@@ -13,6 +13,17 @@ import Testing
         return log.findings(at: CaptureTime(nanosecondsSinceEpoch: 0))
     }
 
+    @Test(arguments: [
+        "CRITICAL:db_mysql:wrapper_single_mysql_stmt_execute: driver error (1062): Duplicate entry '1' for key 'PRIMARY'",
+        "ERROR:db_postgres:db_postgres_store_result: 0x1: ERROR:  duplicate key value violates unique constraint",
+        "ERROR:db_sqlite:db_sqlite_insert: insert query failed UNIQUE constraint failed: location.contact_id",
+        "ERROR:db_oracle:done_timelimit: driver: ORA-00001: unique constraint (A.B) violated",
+        "ERROR:db_unixodbc:db_unixodbc_extract_error: unixodbc:SQLExecDirect=23000:1:1062:Duplicate entry '1'",
+    ])
+    func `a duplicate row is known in the words of each database`(line: String) {
+        #expect(findings((line + "\n").utf8).map(\.summary) == ["The database has refused a row that it already has."])
+    }
+
     @Test func `a message reads the same from standard error, syslog, the journal and a paste`() {
         let forms = [
             "Dec 26 07:07:50 [41] \(stranger)\n",

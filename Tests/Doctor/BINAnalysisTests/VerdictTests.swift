@@ -309,6 +309,15 @@ import Testing
         #expect([fast.offset, slow.offset, late.offset] == [1800, -1800, nil])
     }
 
+    @Test func `a corrected clock is no longer fast, but a late burst corrects nothing`() {
+        var clock = ClockSamples()
+        for second in 0..<10 { clock.note(time(second + 600).secondsSinceEpoch, at: time(second)) }
+        for second in 10..<40 { clock.note(time(second + 600).secondsSinceEpoch, at: time(40)) }
+        #expect(clock.offset == 600)
+        for second in 41..<70 { clock.note(time(second).secondsSinceEpoch, at: time(second)) }
+        #expect(clock.offset == 0)
+    }
+
     @Test(arguments: [false, true]) func `a node that only removes the phones of another is found`(registersToo: Bool) {
         var (cluster, form) = (cluster { _, _, _, _ in }, ContactOwners.Form(cseq: 1, route: 0))
         for phone in 1...(registersToo ? 5 : 4) as ClosedRange<UInt64> {

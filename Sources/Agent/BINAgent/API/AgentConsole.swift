@@ -92,11 +92,7 @@ struct AgentConsole: ConsoleModel {
 
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
         guard let own = agent.localServer else { throw ConsoleProblem(.serviceUnavailable, agent.absence) }
-        var story = try await own.console.story(of: subject)
-        story.nameAgent(at: Set(own.logs.members.rows.values.map(\.node)))
-        let repair = try await repairs(of: subject)?.last { $0["written"] == .bool(true) }
-        story.keepEffects(confirmedBy: try await ServerHoldings(of: subject, on: own, latestRepair: repair))
-        return story
+        return try await own.story(of: subject)
     }
 
     func repairs(of subject: Timeline.Subject) async throws -> [JSONValue]? {

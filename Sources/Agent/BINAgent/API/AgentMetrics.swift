@@ -11,6 +11,23 @@ import OpenSIPSBIN
 struct AgentMetrics {
     let agent: Agent
 
+    static func takeovers(arePlanned: Bool) -> Counter {
+        Counter(label: "bin_agent_takeovers", dimensions: [("planned", "\(arePlanned)")])
+    }
+
+    private func measureService(in picture: ClusterPicture) {
+        let present = OverallState(picture.findings, blindSpots: picture.blindSpots)
+        for state in OverallState.allCases {
+            Gauge(label: "bin_agent_status", dimensions: [("state", state.rawValue)]).record(state == present ? 1 : 0)
+        }
+        // A counter must exist before its first step, or Prometheus misses that.
+        for arePlanned in [false, true] { Self.takeovers(arePlanned: arePlanned).increment(by: 0) }
+        let holdings = agent.localServer?.report.holdings
+        for (label, count) in [("bin_agent_phones", holdings?.contacts), ("bin_agent_calls", holdings?.dialogs)] {
+            if let count { Gauge(label: label).record(count) } else { Gauge(label: label).destroy() }
+        }
+    }
+
     func update(_ doctor: DoctorSite) async {
         for lease in await agent.localServer?.clientAPI.act({ $0 })?.leases() ?? [] {
             Gauge(label: "bin_agent_lease_holder", dimensions: [("lease", lease.name)]).record(lease.node ?? 0)
@@ -21,6 +38,7 @@ struct AgentMetrics {
         let (picture, planner) = (console.picture(at: nil), agent.operations.planner)
         doctor.update(
             picture.findings, picture.verdict, runningNodes: picture.nodes.count(where: \.isRunning), at: picture.time)
+        measureService(in: picture)
         Gauge(label: "bin_agent_not_checked").record(picture.blindSpots.count)
         Gauge(label: "bin_agent_behind").record(agent.localServer?.isBehind == true ? 1 : 0)
         Gauge(label: "bin_agent_silenced_findings").record(picture.silenced.count)

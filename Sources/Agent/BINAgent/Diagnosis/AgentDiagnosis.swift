@@ -1,5 +1,6 @@
 import BINAnalysis
 import BINCapture
+import BINManagement
 import BINMember
 import BINProvisioning
 import BINQuestions
@@ -82,6 +83,8 @@ final class AgentDiagnosis: Sendable {
             if result != nil { state.surveyed = (.now, state.surveyVersion.take() ?? version) }
             return result
         }
-        if let result { for doctor in own.doctors { doctor.note(result) } }
+        guard let result else { return }
+        for doctor in own.doctors { doctor.note(result, of: own.node) }
+        own.server?.client.noteConnectedPhones(exist: !result.connected.ends.isEmpty)
     }
 }

@@ -11,6 +11,8 @@ struct DutyFailure: Sendable {
     var finding: Finding
     /// The seconds for which it must last. Each start and each restart of a server has short ones.
     let delay: Double
+    /// Whether it can begin now. Otherwise it only goes on.
+    var mayBegin = true
 }
 
 /// Keeps the failures that have lasted long enough to be findings.
@@ -29,7 +31,7 @@ struct LastingFailures: Sendable {
         starts = [:]
         return present.compactMap { failure in
             let subject = Subject(duty: failure.duty, rule: failure.finding.rule, place: failure.finding.place)
-            let start = former[subject] ?? time
+            guard let start = former[subject] ?? (failure.mayBegin ? time : nil) else { return nil }
             guard starts.updateValue(start, forKey: subject) == nil, time.seconds(since: start) >= failure.delay else {
                 return nil
             }

@@ -4,6 +4,7 @@ import BINCapture
 import BINHealing
 import BINManagement
 import BINMember
+import BINServices
 import ManagementProtocol
 import Phrases
 import Scheduling
@@ -54,9 +55,16 @@ struct DutyReview {
         let servers = (own.listedPeers ?? [:]).filter { $1.isEnabled && $1.isReachable }.keys.sorted()
         let unheard = servers.filter { table.absence(of: $0) != nil }
         let silent = unheard.filter { table.hosts[$0]?.heard != nil }.map { id in
-            silence(
-                of: id, "The agent of node \(id) does not answer, although its server runs.",
-                effect: "That server is neither checked nor healed, and its agent does not vote.",
+            let tags = status.failover.failures.compactMap { failure -> String? in
+                guard case .abandoned(let tag, by: let former) = failure, former == id else { return nil }
+                return tag
+            }
+            let address = " It had the tag \(tags.listed), whose work goes on there unless systemd ends it."
+            return silence(
+                of: id, "The agent of node \(id) does not answer.",
+                after: tags.isEmpty ? Self.restartTime : 2 * Self.shortTime,
+                effect: "Its server is neither checked nor healed, and the agent does not vote."
+                    + (tags.isEmpty ? "" : address),
                 evidence: "\(table.absence(of: id) ?? .notAskedYet)")
         }
         let refusals = status.gossip.refusals.filter { .now - $1 < Self.refusalMemory }.keys
@@ -64,22 +72,29 @@ struct DutyReview {
             + GossipMistake.allCases.filter(refusals.contains).compactMap { failure(for: $0, unheard: unheard) }
     }
 
-    /// The silent witnesses. A host without a majority reports none, because it may itself be cut off.
+    /// The silent witnesses. A host without a majority reports no further one, because it may itself be cut off.
     private var witnesses: [DutyFailure] {
-        guard let view = status.failover.view, let servers = own.listedPeers,
-            view.voters.count(where: view.isAlive) * 2 > view.voters.count
-        else { return [] }
-        return view.voters.filter { $0 != own.node && servers[$0] == nil && !view.isAlive($0) }.map { id in
-            silence(
-                of: id, "The witness \(id) does not answer.",
-                effect: "If a further voter fails, there may be no majority, and no server takes over.",
+        guard let view = status.failover.view else { return [] }
+        let servers = view.servers.union((own.listedPeers ?? [:]).keys)
+        let heard = view.voters.count(where: view.isAlive)
+        let risk =
+            (heard - 1) * 2 > view.voters.count
+            ? "If further voters fail, there may be no majority, and then no server has the tags."
+            : "If any further host fails, also a backup, no server has the tags until 'opensips-bin failover alone' is run."
+        return view.voters.filter { $0 != own.node && !servers.contains($0) && !view.isAlive($0) }.map { id in
+            var failure = silence(
+                of: id, "The witness \(id) does not answer.", after: Self.restartTime, effect: risk,
                 evidence: "the agent of \(node) does not hear it")
+            failure.mayBegin = heard * 2 > view.voters.count
+            return failure
         }
     }
 
-    private func silence(of id: Int32, _ summary: String, effect: String, evidence: String) -> DutyFailure {
+    private func silence(of id: Int32, _ summary: String, after delay: Double, effect: String, evidence: String)
+        -> DutyFailure
+    {
         failure(
-            .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime, summary, effect: effect,
+            .gossip, .silentAgent, at: Finding.Place(node: id), after: delay, summary, effect: effect,
             evidence: evidence,
             remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
             commands: ["systemctl status opensips-bin"])

@@ -19,10 +19,12 @@ struct FailoverReview {
     private var node: String { "node \(id)" }
 
     var failures: [DutyFailure] {
-        let ofTags = status.failures.map { failure in
+        let ofTags = status.failures.compactMap { failure -> DutyFailure? in
             switch failure {
             case .noOwner(let tag, let hasMajority, let causes): ownerless(tag, hasMajority: hasMajority, causes)
             case .work(let work, let tag, let reason, let state): failed(work, of: tag, reason, state)
+            // This is evidence for the finding about the silent agent.
+            case .abandoned: nil
             case .fault(let fault): self.failure(for: fault)
             case .plan(let sentence): stopped(sentence)
             }
@@ -60,7 +62,8 @@ struct FailoverReview {
             .tagActiveNowhere, .critical, at: Finding.Place(node: hasMajority ? nil : id, tag: tag), after: 0,
             hasMajority
                 ? "The sharing tag \(tag) has no owner, because no server takes it."
-                : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters.",
+                : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters. "
+                    + "If the other servers are off, run 'opensips-bin failover alone' there.",
             effect: (status.tags.contains { "\($0.name)" == tag && $0.address != nil }
                 ? "Without an owner, phones reach no server at its floating address. " : "")
                 + DiagnosticRule.idleDuties,

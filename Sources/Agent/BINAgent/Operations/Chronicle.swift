@@ -11,6 +11,7 @@ import BINServices
 import BINSources
 import LibC
 import ManagementProtocol
+import Metrics
 import Scheduling
 
 /// Records what an agent sees in its ``History``, and tells the ``Notifier`` of it.
@@ -65,7 +66,7 @@ final class Chronicle: Sendable {
             let present =
                 open.map { HistoryEntry(.finding, $0) } + silenced.map { HistoryEntry(.silenced, $0) }
                 + agent.operations.planner.active.map { HistoryEntry($0, at: Self.now) }
-            let isComplete = picture.blindSpots.isEmpty && picture.findings.allSatisfy { $0.severity == .notice }
+            let isComplete = OverallState(picture.findings, blindSpots: picture.blindSpots) == .healthy
             for change in history.act({ $0.note(present, isComplete: isComplete, at: Self.now) }) {
                 tell(change, open, picture, agent)
             }
@@ -195,7 +196,9 @@ final class Chronicle: Sendable {
             takeoverOf: tag, by: owner, from: former, at: Self.now, because: plan ?? reason(former))
         if plan != nil { takeover.markAsPlanned() }
         history.act { $0.add(takeover) }
-        if isOwn { agent.operations.notifier.tell(of: takeover) }
+        guard isOwn else { return }
+        AgentMetrics.takeovers(arePlanned: plan != nil).increment()
+        agent.operations.notifier.tell(of: takeover)
     }
 
     /// Returns whether an operator has just given an order.

@@ -193,7 +193,8 @@ struct HostTable: Sendable {
         doubt: (ClusterRecord.Kind) -> ComparisonObstacle?
     ) {
         for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown && host.returnedAt == nil {
-            for finding in host.findings
+            // A report that has come from another agent disproves that this one is silent towards it.
+            for finding in host.findings.filter({ !$0.isOf(.silentAgent) || $0.place.node != own })
             where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
                 picture.findings.append(finding)
             }

@@ -30,10 +30,11 @@ extension ClusterDoctor {
         evidence.state.act { $0.observer.note(addresses: addresses, of: node) }
     }
 
-    package func note(_ survey: ReplicaSurvey.Result) {
+    package func note(_ survey: ReplicaSurvey.Result, of node: Int32) {
         evidence.state.act {
             $0.observer.note(survey.sockets)
             $0.observer.note(survey.unusual)
+            $0.observer.note(survey.connected, of: node)
         }
     }
 

@@ -39,9 +39,8 @@ extension Server {
                 result.connections = try await client.remoteEndpoints(
                     over: ["bin", "bins"], limit: 1024, within: timeout)
             }
-            if listsSIPConnections, statistics.contacts > 0 {
-                result.sipConnections = try await client.remoteEndpoints(
-                    over: ServerSettings.Socket.streams, limit: 2 * ManagementClient.casualListLimit, within: timeout)
+            if listsSIPConnections || client.traits.value.hasConnectedPhones, statistics.contacts > 0 {
+                result.sipConnections = try await client.sipConnections(within: timeout)
             }
         }
         result.pingsPhones = try await ask(.pingState)?["Status"]?.integer.map { $0 != 0 }

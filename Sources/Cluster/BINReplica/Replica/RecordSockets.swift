@@ -1,3 +1,4 @@
+package import BINMessages
 import BINWire
 
 /// The sockets that the records of a replica name. A server that takes over needs each of them (UL-14, DL-20).
@@ -34,11 +35,18 @@ package struct RecordSockets: Hashable, Sendable {
     package mutating func addConnectedContact(at socket: String) { uses[socket]?.connectedContacts += 1 }
 }
 
+/// Returns whether a socket is one of TCP, TLS or WebSocket. Only these transports begin with t or w.
+private func isStream(socketBeginningWith letter: UInt8) -> Bool { "tw".utf8.contains(letter | 0x20) }
+
 extension ContactView {
     /// Whether the phone has registered over TCP, TLS or WebSocket, and not through a proxy that keeps the connection.
     package var needsConnection: Bool {
-        // Only these transports begin with t or w.
         let socket = socket
-        return !socket.isEmpty && "tw".utf8.contains(socket.uint8(uncheckedAt: 0) | 0x20) && path.isEmpty
+        return !socket.isEmpty && isStream(socketBeginningWith: socket.uint8(uncheckedAt: 0)) && path.isEmpty
     }
+}
+
+extension Contact {
+    /// See ``ContactView/needsConnection``.
+    package var needsConnection: Bool { socket.utf8.first.map(isStream) == true && path.isEmpty }
 }

@@ -5,6 +5,7 @@ import BINWire
 package struct ReplicaSurvey: Sendable {
     package struct Result: Sendable {
         package var sockets = RecordSockets()
+        package var connected = ConnectedPhones()
         package var unusual = UnusualRecords()
     }
 
@@ -64,7 +65,9 @@ package struct ReplicaSurvey: Sendable {
                 previous = contact.socket.array
                 let socket = String(decoding: previous, as: UTF8.self)
                 found.sockets.add(socket, isDialog: false, tag: contact.sharingTag)
-                if contact.needsConnection { found.sockets.addConnectedContact(at: socket) }
+                guard contact.needsConnection else { continue }
+                found.sockets.addConnectedContact(at: socket)
+                found.connected.add(contact)
             }
             return true
         }

@@ -75,6 +75,11 @@ enum MetricHelp {
         "bin_agent_syncs_total": "Syncs that the agent has requested from its server, by capability and reason.",
         "bin_agent_drained_until_seconds":
             "The Unix time at which the drain of this host ends; 0 unless it is drained.",
+        "bin_agent_status": "1 for the word with which 'status' begins: healthy, unproved or faulty.",
+        "bin_agent_takeovers_total":
+            "Tags that the agent's server has taken from another one, by whether that was planned.",
+        "bin_agent_phones": "Contacts that the agent's server has.",
+        "bin_agent_calls": "Calls that the agent's server has.",
         "bin_agent_failover_paused": "1 while an operator has paused failover.",
         "bin_agent_silenced_findings": "Findings that a silence or a drain keeps from raising an alarm.",
         "bin_agent_lease_holder": "The node whose agent has a lease of programs, or 0 if none is known.",

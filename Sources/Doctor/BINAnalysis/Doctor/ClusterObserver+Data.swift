@@ -71,7 +71,7 @@ extension ClusterObserver {
             of: key, form, expires: record.expires, by: context.node, at: context.time
         ) { aor.validatedString() ?? "?" }
         guard isRegistration else { return }
-        update(context.node) { $0.clock.note(record.lastModified, at: context.time) }
+        update(context.node) { $0.noteClock(record.lastModified, at: context.time) }
         guard let socket = record.socket.name(in: packet.bytes), !socket.isEmpty else { return }
         let value = socket.contains(":") ? "no tag" : "the tag \(socket)"
         settings.note(value, of: .socket(cluster: context.cluster), on: context.node, at: context.time)
@@ -115,7 +115,7 @@ extension ClusterObserver {
             guard let dialog = created ?? decode(DialogUpdated.self, packet, context)?.content else { return }
             callID = dialog.callID
             if created != nil {
-                update(context.node) { $0.clock.note(UInt64(UInt32(bitPattern: dialog.startTime)), at: context.time) }
+                update(context.node) { $0.noteClock(UInt64(UInt32(bitPattern: dialog.startTime)), at: context.time) }
             }
             if let call = call(dialog, packet.bytes, context) {
                 if created != nil {

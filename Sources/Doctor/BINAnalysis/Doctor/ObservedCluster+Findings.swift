@@ -78,7 +78,8 @@ extension ObservedCluster {
             finding.commands.append("opensips-bin status")
         }
         let obstacle = earlier.first { [place = finding.place] cause in
-            cause.has(.blocksSyncs) && cause.place.capability ?? place.capability == place.capability
+            cause.has(.blocksSyncs) && cause.severity > .notice
+                && cause.place.capability ?? place.capability == place.capability
                 && (cause.place.nodes.isEmpty || !cause.place.nodes.isDisjoint(with: place.nodes))
         }
         if let obstacle { finding.dropSyncs(because: "it cannot work until \(obstacle.rule) is fixed.") }

@@ -213,6 +213,8 @@ package struct LiveClusterObserver: Sendable {
 
     package mutating func note(_ sockets: RecordSockets) { live.recordSockets = sockets }
 
+    package mutating func note(_ phones: ConnectedPhones, of node: Int32) { live.connectedPhones[node] = phones }
+
     package mutating func note(_ records: UnusualRecords) { live.unusualRecords = records }
 
     /// Replaces the unusual records by those in the copies of the nodes.
@@ -300,7 +302,8 @@ package struct LiveClusterObserver: Sendable {
     package mutating func note(contactsOf data: ClusterData) {
         (live.socketlessPhones, live.connectedPhones) = ([:], [:])
         for node in data.nodes {
-            live.connectedPhones[node.id] = ConnectedPhones(on: node, at: data.time.secondsSinceEpoch)
+            live.connectedPhones[node.id] =
+                ReplicaSurvey.of(node.contacts, node.dialogs, at: data.time.secondsSinceEpoch).connected
             live.socketlessPhones[node.id] = SocketlessPhones(
                 on: node, among: data.nodes, at: data.time.secondsSinceEpoch)
         }

@@ -164,11 +164,17 @@ extension LogMessage {
             effect: "Workers wait for it, and changes are not stored. At a start, the server gives up.",
             next: "Check that the database runs, and the URL, the login and the firewall."),
         Self(
-            "db_*:*", "driver error*duplicate entry|*duplicate key value violates", .serverError, .warning,
+            "db_*:*",
+            // The words of MySQL, PostgreSQL, SQLite, Oracle and ODBC.
+            "driver error*duplicate entry|*duplicate key value violates|insert query failed unique constraint|"
+                + "query failed: unique constraint|driver: ora-00001|unixodbc:*duplicate|unixodbc:*unique constraint",
+            .serverError, .warning,
             topic: .database,
             "The database has refused a row that it already has.",
             effect: "That write is lost. The usual cause is that several nodes write the same records to one table.",
-            next: "Give each node its own table, or let one node write: see skip_replicated_db_ops of usrloc."),
+            next:
+                "Give each node its own table, or let one node write: see skip_replicated_db_ops of usrloc, and cluster_be_active_shtag of presence."
+        ),
         Self(
             "db_*:* core:db_do_* usrloc:db_*_ucontact usrloc:wb_timer",
             "driver error|error while submitting query|inserting contact in|updating database failed|updating contact in db",

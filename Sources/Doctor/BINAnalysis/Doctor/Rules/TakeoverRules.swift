@@ -1,4 +1,6 @@
+import BINCapture
 import BINMessages
+import BINReplica
 import BINWire
 import ManagementProtocol
 import Phrases
@@ -10,23 +12,23 @@ extension DiagnosticRule {
         "lost-connections", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
             The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves them in a \
-            takeover. The doctor finds this with --mi for each server.
+            takeover. Among servers that are all active, each such phone has a connection with only one of them. The doctor finds \
+            this through the agents, or with --mi for each server.
 
             Phones that accept no connection, as behind NAT, cannot be called until they register again.
 
-            Let such phones register often, or send keepalives.
+            Let such phones register often, or send keepalives. Active servers must pass their calls to the server with the connection.
             """
     ) { cluster in
         let owners = cluster.live.servers.filter { $0.value.tags.values.contains(true) }.keys
-        guard owners.count == 1, let id = owners.first, let open = cluster.live.examined[id]?.latest.sipConnections,
+        guard owners.count == 1, let id = owners.first else { return boundPhones(in: cluster) }
+        guard let server = cluster.live.examined[id], let open = server.latest.sipConnections,
             let phones = cluster.live.connectedPhones[id]
         else { return [] }
-        // A phone can name another port than that of its connection. So a host with any connection does not count.
-        func host(_ end: String) -> Substring { end[..<(end.lastIndex(of: ":") ?? end.endIndex)] }
-        let hosts = Set(open.map(host))
-        let lacking = phones.ends.filter {
-            !hosts.contains(host($0.key)) && (open.isEmpty || IPAddress(String(host($0.key))) != nil)
-        }.values
+        // An agent also knows the phones that have registered since the connections were listed.
+        let lacking = phones.ends(missingAmong: open).values.filter {
+            cluster.live.localNode == nil || $0.registered < server.time.adding(seconds: -1).secondsSinceEpoch
+        }
         guard !lacking.isEmpty else { return [] }
         return [
             Finding(
@@ -43,6 +45,26 @@ extension DiagnosticRule {
                     "After a takeover, wait for the phones. Shorten that time with a lower max_expires of registrar, or with "
                     + "keepalives of the phones. Without a takeover, check tcp_connection_lifetime and tcp_persistent_flag."
             )
+        ]
+    }
+
+    /// Returns a finding if active servers share phones that only one of them can call.
+    private static func boundPhones(in cluster: ObservedCluster) -> [Finding] {
+        let sharing = cluster.live.servers.filter { $0.value.capabilities[CapabilityName.contacts] != nil }
+        let isStandby = sharing.values.contains { !$0.tags.isEmpty && !$0.tags.values.contains(true) }
+        guard sharing.count > 1, !isStandby,
+            let phones = cluster.live.connectedPhones.values.map(\.ends.values).max(by: { $0.count < $1.count }),
+            !phones.isEmpty
+        else { return [] }
+        return [
+            Finding(
+                .lostConnections, .notice, Finding.Place(capability: CapabilityName.contacts), since: nil,
+                summary:
+                    "Only the server with the connection can call \(phonesByTransport(phones.map { ($0.socket, $0.count) })).",
+                effect:
+                    "Behind NAT, they do not ring if a call comes to another server, unless the script passes it on.",
+                evidence: [Finding.Evidence(cluster.end, nil, "their contacts have no Path")],
+                remedy: "Store a Path that leads to the server of each phone, or let one server serve all phones.")
         ]
     }
 

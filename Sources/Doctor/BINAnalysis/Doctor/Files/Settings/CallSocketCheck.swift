@@ -45,6 +45,8 @@ struct CallSocketCheck: SettingsCheck {
                 ? "Its tag shows that it is meant for calls."
                 : sender.number("core.mhomed", default: 0) ?? 0 != 0 && foreign.contains { $0.ip?.isLoopback == false }
                     ? "With mhomed, calls leave through it." : nil
+        // Beside running servers, the calls themselves show which sockets they use.
+        guard isTotal || sign != nil || cluster.live.localNode == nil else { return nil }
         var result = finding(
             .foreignDialogSocket, isTotal ? .critical : sign == nil ? .notice : .warning,
             [sender, receiver].map { ($0, sockets($0).map(\.line).listed(atMost: 8)) },

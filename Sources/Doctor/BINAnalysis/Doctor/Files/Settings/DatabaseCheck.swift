@@ -5,7 +5,7 @@ import ServerFacts
 struct DatabaseCheck: SettingsCheck {
     let cluster: ObservedCluster
 
-    var findings: [Finding] { findings { phones(of: $0) + calls(of: $0) + entities(of: $0) } }
+    var findings: [Finding] { findings { phones(of: $0) + calls(of: $0) + entities(of: $0) + presence(of: $0) } }
 
     /// Returns whether a server and another one write replicated records to the same table.
     /// - Parameter table: returns the table within the database; nil if the server writes no such records.
@@ -49,6 +49,24 @@ struct DatabaseCheck: SettingsCheck {
                 text: "dialog replicates its calls, and writes them to the same SQL table as another node",
                 effect: "The second insert of a call fails, and a node can delete the rows of the other one.",
                 remedy: "Give each node a table_name or a database of its own, or set db_mode of dialog to 0.")
+        ]
+    }
+
+    private func presence(of file: ServerSettings) -> [SettingsFault] {
+        let writes = collides(file, "presence") { file in
+            let storesAll = file.word("presence.cluster_federation_mode") == "full-sharing"
+            return storesAll && file.tag(of: "presence") == ""
+                ? file.storage("presence.presentity_table", default: "presentity") : nil
+        }
+        guard writes else { return [] }
+        return [
+            SettingsFault(
+                severity: .warning, capability: SharedData.presence,
+                text:
+                    "presence has no cluster_be_active_shtag, and writes the states of another node to their common SQL table",
+                effect: "The second insert of each state fails as a duplicate row.",
+                remedy: "Let only the owner of a sharing tag take part, or give each node a database of its own:",
+                commands: [SettingsFault.line("presence", "cluster_be_active_shtag", "vip")])
         ]
     }
 
