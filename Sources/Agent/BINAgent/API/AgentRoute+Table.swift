@@ -168,7 +168,8 @@ extension AgentRoute {
             "Pass a request of the command line to any agent",
             body: .bytes, gives: .bytes
         ) { await $0.passToAgent($1) },
-        getHistory, getReport, listKeys, testNotification, listOrders, drain, endDrain, silence, endSilence, pause,
+        getHistory, getStories, getReport, listKeys, testNotification, listOrders, drain, endDrain, silence, endSilence,
+        pause,
         endPause, ownAlone, endAlone,
     ]
 
@@ -180,6 +181,10 @@ extension AgentRoute {
             number("limit", "The largest number of entries."),
         ], gives: .json("History")
     ) { await ClusterHistory.respond(to: $1, $0.agent) }
+    package static let getStories = Self(
+        .GET, "/v1/stories", needs: .records, .history, "getStories",
+        "The story of a user or call on each server, with its present records", subject, gives: .json("Object")
+    ) { await HostStories.respond(to: $1, $0.agent) }
     package static let getReport = Self(
         .GET, "/v1/report", needs: .status, .report, "getReport", "The support report", gives: .json("Object")
     ) { site, _ in await site.report() }
@@ -296,6 +301,10 @@ extension AgentRoute {
 
     private static let failover = [
         getFailover, moveTag, withdrawServer, returnServer,
+        Self(
+            .GET, FailoverRoute.serving + "{tag}", needs: .health, .failover, "getServing",
+            "Status 200 only on the sound owner of a tag, for load balancers; needs no token", gives: .text
+        ) { await $0.passToFailover($1) },
     ]
 
     package static let getFailover = Self(

@@ -21,11 +21,7 @@ struct ClusterWideData: ConsoleData {
     func counts() -> [JSONValue] {
         let reports = others.table.act { $0.hosts.filter(\.value.isKnown).mapValues(\.report) }
         return reports.merging([own.node: own.report]) { $1 }.sorted { $0.key < $1.key }.compactMap { id, report in
-            // The agent's copy is in doubt during a partition, but the statistics of its server are not.
-            let held = report.examination?.holdings
-            guard let contacts = report.contacts ?? held.map({ Int($0.contacts) }),
-                let dialogs = report.dialogs ?? held.map({ Int($0.dialogs) })
-            else { return nil }
+            guard let (contacts, dialogs) = report.holdings else { return nil }
             return ["node": .of(id), "contacts": .of(contacts), "dialogs": .of(dialogs), "complete": .bool(true)]
         }
     }
@@ -78,5 +74,16 @@ struct ClusterWideData: ConsoleData {
             : data.dialogs(containing: "", after: nil, limit: .max).elements.map { (.dialog($0.dialog), $0.json) }
         return ConsolePage(
             records: records.filter { $0.record.position <= end ?? .max }.map(\.json), next: end.map { "\($0)" })
+    }
+}
+
+extension HostReport {
+    /// The numbers of phones and calls. The agent's copy is in doubt during a partition, but the statistics of its server are not.
+    var holdings: (contacts: Int, dialogs: Int)? {
+        let held = examination?.holdings
+        guard let contacts = contacts ?? held.map({ Int($0.contacts) }),
+            let dialogs = dialogs ?? held.map({ Int($0.dialogs) })
+        else { return nil }
+        return (contacts, dialogs)
     }
 }

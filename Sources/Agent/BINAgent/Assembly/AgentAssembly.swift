@@ -74,9 +74,10 @@ package struct AgentAssembly: Sendable {
             services: services, site: site.respond, connections: 512,
             reloads: [{ _ = await site.control.reload(with: nil) }],
             check: {
-                // With tags, the watchdog is short, and only the leases count.
+                // With tags, the watchdog is short, and only the leases count. It outlasts one lease, because a restart
+                // costs more than a stall that the other agents bridge (FO-20).
                 if movesTags { await agent.failoverSite?.check() } else { _ = AgentConsole(agent).picture(at: nil) }
-            }, watchdog: movesTags ? max(.seconds(1), (service.plan ?? settings.failover.common).lease) : nil,
+            }, watchdog: movesTags ? max(.seconds(1), (service.plan ?? settings.failover.common).lease * 2) : nil,
             failing: context.failing,
             end: { withExtendedLifetime(lock) { agent.operations.files.release() } })
         part.access = { [agent] in agent.access }
@@ -109,8 +110,10 @@ package struct AgentAssembly: Sendable {
 
         // Its observers: the past, the doctor, and the agent's only copy of the records.
         let node = group.servers.first?.id ?? 0
+        let packets = PacketFile(files: agent.operations.files)
         let past = ConsolePast(
-            at: source.endpoint, release: nil, memory: Self.historyBytes, file: nil, events: agent.events)
+            at: source.endpoint, release: nil, memory: Self.historyBytes, file: nil, events: agent.events,
+            earlier: packets.read)
         let doctor = ClusterDoctor(
             of: service.tagCluster ?? source.clusters.first ?? 1, in: source, release: nil, readsData: false)
         let replica = ServerReplica(
@@ -145,7 +148,7 @@ package struct AgentAssembly: Sendable {
         let judge = JoinJudge(own: own, others: others, acceptsUnknown: settings.allowsDialogSync)
         services += [
             Job { try await members.keepJudging(by: judge) }, Job { await programs.run() },
-            Job { try await snapshots.run() },
+            Job { try await snapshots.run() }, Job { await packets.keep(past) },
             Job {
                 await rows.run(reading: own.syncRequests) { Set(own.doctors.flatMap(\.cluster.disputedCapabilities)) }
             },

@@ -68,10 +68,17 @@ package struct AgentService: Sendable {
         Dictionary((plan ?? settings.failover.common).tags.map { ("\($0.name)", $0.address?.address) }) { $1 }
     }
 
+    /// Takes the place of the path of a plan in the names of files.
+    static let planName = "agent"
+
+    /// These files must be found without the id, which only the server knows.
+    var workFiles: String? { stateFolder.map { "\($0)/started" } }
+
     func failoverService(of node: Int32) -> FailoverService {
         var service = FailoverService(node: node)
         // Without a memory, each start would leave the tags unguarded.
         service.memoryFolder = stateFolder
+        service.workFiles = workFiles
         service.adopts = stateFolder != nil
         service.prepareMember = prepareMember
         service.logger = logger

@@ -284,6 +284,9 @@ final class LocalServer: SourceObserver {
                     ?? .refusal("its agent does not heal")
             case .askSite(_, let target, _, _, _) where target.hasPrefix(ClusterHistory.path):
                 return ClusterHistory.page(of: chronicle, for: target)
+            case .askSite(_, let target, _, _, _) where target.hasPrefix(HostStories.path):
+                guard let question = HTTPRequest(.GET, target: target, body: []) else { throw AgentFault.malformed }
+                return .site(status: 200, body: Array(try await HostStories(question).story(on: self).text.utf8))
             case .askSite(_, let target, _, let body, _) where target.hasPrefix(RowComparer.path):
                 return rows.answer(body, at: target)
             case .askSite(_, let target, _, _, _) where target.hasPrefix(JoinSurvey.path):

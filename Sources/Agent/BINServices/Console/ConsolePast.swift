@@ -16,6 +16,8 @@ package final class ConsolePast: Sendable {
     let events: EventLog
     /// The packets that have left the memory; nil to forget them.
     let file: HistoryFile?
+    /// Reads the packets of earlier runs, which blocks.
+    private let earlier: @Sendable () -> EarlierPackets
     private let records = RecentAnswers<ClusterData>()
 
     /// The time before a moment whose packets are read to rebuild its data, in nanoseconds. It contains a whole sync.
@@ -28,13 +30,15 @@ package final class ConsolePast: Sendable {
     ///   - release: the release of all nodes; nil to detect it.
     ///   - memory: the maximum number of bytes.
     package init(
-        at endpoint: IPEndpoint, release: Release?, memory: Int, file: HistoryFile?, events: EventLog = EventLog()
+        at endpoint: IPEndpoint, release: Release?, memory: Int, file: HistoryFile?, events: EventLog = EventLog(),
+        earlier: @escaping @Sendable () -> EarlierPackets = { EarlierPackets(file: []) }
     ) {
         var past = MemberHistory(at: endpoint, release: release, memory: memory, since: .now)
         past.keepsForgotten = file != nil
         history = SharedValue(past)
         self.file = file
         self.events = events
+        self.earlier = earlier
     }
 
     @Sendable package func record(_ packet: RawSpan, _ header: PacketHeader, from address: IPAddress) {
@@ -86,11 +90,15 @@ package final class ConsolePast: Sendable {
 
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
         let copy = history.act { $0 }
-        return try await ConsolePast.reader.offload { [file] in
+        return try await ConsolePast.reader.offload { [file, earlier] in
             let end = copy.start.nanosecondsSinceEpoch - 1
-            return try copy.story(of: subject) { body throws(StoreFailure) in
+            let former = copy.hasForgotten ? nil : earlier()
+            var story = try copy.story(of: subject) { body throws(StoreFailure) in
+                if let former { body(former.bytes) }
                 try file?.forEachPart(in: .min...end, body)
             }
+            story.start = former?.start
+            return story
         }
     }
 }

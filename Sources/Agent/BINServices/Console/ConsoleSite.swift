@@ -226,15 +226,12 @@ package struct ConsoleSite: Sendable {
     }
 
     private func story(_ request: HTTPRequest) async throws -> JSONValue {
-        let subject: Timeline.Subject
-        switch (request.value("aor"), request.value("callid")) {
-        case (let aor?, nil): subject = .user(aor)
-        case (nil, let id?): subject = .call(id)
-        default: throw ConsoleProblem(.badRequest, "either aor or callid is needed")
-        }
+        let subject = try Timeline.Subject(request)
         let story = try await model.story(of: subject)
         let repairs = try await model.repairs(of: subject).map { [("repairs", JSONValue.array($0))] } ?? []
-        let extent: [(String, JSONValue)] = [("from", .seconds(model.period.lowerBound)), ("cut", .bool(story.isCut))]
+        let extent: [(String, JSONValue)] = [
+            ("from", .seconds(story.start ?? model.period.lowerBound)), ("cut", .bool(story.isCut)),
+        ]
         return .object(extent + [("events", .array(story.entries.map { $0.detailedJSON }))] + repairs)
     }
 

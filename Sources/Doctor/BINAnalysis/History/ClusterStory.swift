@@ -1,4 +1,4 @@
-import BINCapture
+package import BINCapture
 import BINMessages
 import BINReplica
 import BINWire
@@ -9,6 +9,8 @@ package struct ClusterStory: Sendable {
     package private(set) var entries: [Timeline.Entry] = []
     /// Whether there were more events than ``limit``. The oldest ones are then missing.
     package private(set) var isCut = false
+    /// The time of the first packet that an earlier run has left; nil without such packets.
+    package var start: CaptureTime?
     private let isFromMember: Bool
 
     /// The maximum number of events.

@@ -30,6 +30,30 @@ package struct ForgottenPackets: Sendable {
 
     private static let headSize = 32
 
+    /// Returns the latest packets that fit into a number of bytes.
+    /// - Parameter bytes: joined values of ``bytes``.
+    static func latest(of bytes: [UInt8], within limit: Int) -> ArraySlice<UInt8> {
+        var start = 0
+        while bytes.count - start > max(limit, headSize) {
+            start += headSize + Int(bytes.span.bytes.uint32(uncheckedAt: start + 28))
+        }
+        return bytes.dropFirst(start)
+    }
+
+    /// Returns the time of the first packet in a value of ``bytes``, and the number of bytes before any damage.
+    static func extent(of bytes: [UInt8]) -> (start: CaptureTime?, length: Int) {
+        let all = bytes.span.bytes
+        var length = 0
+        while all.byteCount - length >= headSize {
+            let end = length + headSize + Int(all.uint32(uncheckedAt: length + 28))
+            guard end <= all.byteCount else { break }
+            length = end
+        }
+        return (
+            length > 0 ? CaptureTime(nanosecondsSinceEpoch: Int64(bitPattern: all.uint64(uncheckedAt: 0))) : nil, length
+        )
+    }
+
     /// Passes packets up to a time to `sink`. Ends at the first damaged packet.
     /// - Parameters:
     ///   - bytes: a value of ``bytes``.

@@ -176,6 +176,10 @@ package struct MemberHistory: Sendable {
         exchange(&forgotten, with: []).map { ForgottenPackets(segment: $0) }
     }
 
+    /// The packets in memory, oldest first.
+    var packets: [ForgottenPackets] { log.segments.map { ForgottenPackets(segment: $0) } }
+    package var hasForgotten: Bool { log.removed > 0 }
+
     // MARK: State at a time
 
     /// Returns the nodes, links and findings at a time; by default the latest ones.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINAgent
 import BINAnalysis
 import BINCapture
 import BINFormats
@@ -6,26 +7,31 @@ import BINMessages
 import BINReplica
 import BINServices
 import BINWire
+import Scheduling
 
-struct TimelineCommand: ParsableCommand {
+struct TimelineCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "timeline",
-        abstract: "Follow one user or call through a capture: every packet about it, and its effect on each node.",
+        abstract:
+            "Follow one user or call, with the agents or in a capture: every packet about it, and its effect on each node.",
         discussion: """
-            opensips-bin timeline x.pcap --aor alice
+            sudo opensips-bin timeline --aor alice
             opensips-bin timeline x.pcap --call-id 1234@10.0.0.1
 
             Answers why a contact is missing on a node: the node never received it, ignored it for a reason, was told to \
             delete it, or let it expire. The last lines show the records of each node at the end.
 
-            Packets are applied by the rules of each node's release. State from before the capture is unknown. A node that \
+            Without a capture, the command asks all agents. They also tell their repairs, and which server has the \
+            connection of a phone on TCP, TLS or WebSocket.
+
+            In a capture, packets are applied by the rules of each node's release. State from before the capture is unknown. A node that \
             closes all its TCP connections at once, and is heard again later, was restarted and has lost its state.
 
-            Exit status: 0 printed, also if no packet is about it; 1 a file could not be read; 2 wrong usage.
+            Exit status: 0 printed, also if no packet is about it; 1 a file could not be read, or an agent does not answer; 2 wrong usage.
             """)
 
     @Argument(help: CaptureSet.help)
-    var files: [String]
+    var files: [String] = []
 
     @Option(help: "The address of record to follow.")
     var aor: String?
@@ -45,12 +51,28 @@ struct TimelineCommand: ParsableCommand {
             """)
     var json = false
 
+    @OptionGroup(title: "Agents") var agent: AgentArguments
+
     func validate() throws {
         if aor == nil, callID == nil { throw ValidationError("--aor or --call-id is needed") }
         if aor != nil, callID != nil { throw ValidationError("--aor and --call-id cannot be combined") }
     }
 
-    func run() throws {
+    func run() async throws {
+        if files.isEmpty { try await askAgents() } else { try await BlockingWork.run { [self] _ in try readCapture() } }
+    }
+
+    private func askAgents() async throws {
+        let answer = try await agent.client().object(
+            .getStories, [("aor", aor), ("callid", callID)], within: .seconds(60))
+        let stories = AgentStories(answer)
+        for line in json ? stories.objects.map(\.text) : stories.lines.map(\.printable) { Terminal.write(line + "\n") }
+        guard stories.omissions.isEmpty else {
+            throw CommandFailure("not checked: " + stories.omissions.joined(separator: "; "))
+        }
+    }
+
+    private func readCapture() throws {
         let progress = Progress()
         let opening = Progress(besideOutput: true)
         let capture = CaptureSet(files, for: .repeatedly, showing: opening)

@@ -1,0 +1,28 @@
+package import BINCapture
+
+/// The packets that earlier runs of an agent have left in a file, so that the stories of phones and calls outlast a restart.
+package struct EarlierPackets: Sendable {
+    /// The packets, in the form of ``ForgottenPackets/bytes``.
+    package let bytes: [UInt8]
+    /// The time of the first one; nil if there is none.
+    package let start: CaptureTime?
+
+    /// The maximum size of the file in bytes.
+    package static let limit = 16 << 20
+    private static let header = Array("opensips-bin packets 1\n".utf8)
+
+    /// Takes the packets up to the first damage. A file of another kind or version has none.
+    package init(file: [UInt8]) {
+        let content = file.starts(with: Self.header) ? Array(file.dropFirst(Self.header.count)) : []
+        let extent = ForgottenPackets.extent(of: content)
+        bytes = Array(content.prefix(extent.length))
+        start = extent.start
+    }
+
+    /// Returns the file for the next run.
+    package func file(followedBy history: MemberHistory) -> [UInt8] {
+        // The packets that the memory has forgotten would leave a gap.
+        let all = history.packets.reduce(into: history.hasForgotten ? [] : bytes) { $0 += $1.bytes }
+        return Self.header + ForgottenPackets.latest(of: all, within: Self.limit - Self.header.count)
+    }
+}
