@@ -1,46 +1,60 @@
-# Two OpenSIPS servers, each with an agent beside it, and a witness.
-#
-#   docker compose up
-#   docker compose exec agent1 opensips-bin status
-#   docker compose kill sip1                # the tag moves to server 2 in two to three seconds
+# Two OpenSIPS servers with a floating address, each with an agent beside it, and a witness. See README.md.
 x-server: &server
   build:
     # The management interface is not in the image.
     dockerfile_inline: |
       FROM docker.io/opensips/opensips:3.6
       RUN apt-get update && apt-get install -y opensips-http-modules
-  volumes: ["./opensips.cfg:/etc/opensips/opensips.cfg:ro"]
+  volumes: [".:/etc/opensips:ro"]
   restart: unless-stopped
+
+x-voter: &voter
+  OPENSIPS_BIN_GOSSIP_KEYS: ${GOSSIP_KEYS:?see README.md}
+  OPENSIPS_BIN_TAGS: "[{name: vip, preference: [1, 2], address: 10.5.0.100/24, interface: eth0}]"
+  OPENSIPS_BIN_FAILOVER: "{witnesses: [{id: 3, ip: 10.5.0.13}]}"
+  # The health check of the image asks this port.
+  OPENSIPS_BIN_AGENT: "{http: 8080}"
 
 x-agent: &agent
   image: opensips-bin
-  volumes: ["./agent.yaml:/etc/opensips-bin/config.yaml:ro", "./gossip.keys:/etc/gossip.keys:ro"]
+  command: agent
+  # Only root may use this capability, which moves the address.
+  user: "0"
+  cap_add: [NET_ADMIN]
+  sysctls: {net.ipv4.ip_nonlocal_bind: 1}
+  # The agent reads the files of its server at the paths that the server has.
+  volumes: [".:/etc/opensips:ro"]
+  environment:
+    <<: *voter
+    OPENSIPS_BIN_AGENT: "{http: 8080, row: '9=bin:127.0.0.1:5566'}"
+    OPENSIPS_BIN_MI: http://127.0.0.1:8888/mi
+    OPENSIPS_BIN_HEAL: report
   restart: unless-stopped
 
 services:
   # Each server shares the network of its agent, which reaches the management interface on 127.0.0.1.
   sip1:
     <<: *server
-    command: ["-p", "sed s/NODE/1/g"]
+    command: ["-f", "/etc/opensips/sip1.cfg"]
     network_mode: service:agent1
   agent1:
     <<: *agent
-    command: agent
     networks: {cluster: {ipv4_address: 10.5.0.11}}
 
   sip2:
     <<: *server
-    command: ["-p", "sed -e s/NODE/2/g -e s/,.flags=seed//"]
+    command: ["-f", "/etc/opensips/sip2.cfg"]
     network_mode: service:agent2
   agent2:
     <<: *agent
-    command: agent
     networks: {cluster: {ipv4_address: 10.5.0.12}}
 
   witness:
-    <<: *agent
-    command: agent --id 3
+    image: opensips-bin
+    command: agent
+    environment: *voter
     networks: {cluster: {ipv4_address: 10.5.0.13}}
+    restart: unless-stopped
 
 networks:
   cluster:

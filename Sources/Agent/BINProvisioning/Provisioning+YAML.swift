@@ -19,10 +19,11 @@ extension Provisioning {
     ///     sync: true
     /// ```
     /// - Throws: ``ProvisioningError`` with the line number. Unknown keys are errors, because most are misspelt.
-    package init(yaml bytes: [UInt8]) throws(ProvisioningError) {
+    package init(yaml bytes: [UInt8]) throws(ProvisioningError) { try self.init(YAMLReader.document(bytes)) }
+
+    init(_ document: YAMLValue) throws(ProvisioningError) {
         self.init()
         var moved: (tags: [YAMLValue], settings: YAMLValue?, planFile: String?) = ([], nil, nil)
-        let document = try YAMLReader.document(bytes)
         for name in document.keys where FileKey(rawValue: name) == nil && AgentKey(rawValue: name) != nil {
             throw ProvisioningError(
                 "line \(document[name]?.keyLine ?? 1): the key '\(name)' belongs below 'agent:', and is indented there")

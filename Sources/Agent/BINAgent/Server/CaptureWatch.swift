@@ -1,3 +1,4 @@
+import BINCapture
 import BINManagement
 import BINMember
 import BINServices
@@ -6,7 +7,7 @@ import Scheduling
 
 /// Reports the capture as a failing duty. The source opens it again each second, as it does for all commands.
 ///
-/// An agent without the right to capture, or with encrypted traffic, is set up that way, and says what it cannot check.
+/// An agent without libpcap or the right to capture, or with encrypted traffic, is set up that way, and says what it cannot check.
 struct CaptureWatch: SourceObserver {
     private let failing: FailingDuties
     private let failedAt = SharedValue<TimePoint?>(nil)
@@ -19,6 +20,7 @@ struct CaptureWatch: SourceObserver {
 
     func note(_ event: SourceEvent) {
         switch event {
+        case .noTraffic(.failed(.libpcapMissing), _): break
         case .noTraffic(.failed(let error), _):
             failedAt.act { $0 = .now }
             failing.note("\(error)", of: Self.key)

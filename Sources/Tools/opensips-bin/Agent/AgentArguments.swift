@@ -43,6 +43,9 @@ struct AgentArguments: ParsableArguments {
         let file = path.map { record.file(at: $0) }
         var settings = try validating { try file?.read(cluster: nil, node: nil, release: nil) } ?? Provisioning()
         try validating { try file?.requirePrivate(settings) }
+        if case let variables = SettingVariables(environmentVariable), !variables.isEmpty {
+            settings = try validating { try variables.applied(to: file) }
+        }
         settings.agent.http = http ?? settings.agent.http
         settings.agent.keyFile = settings.agent.keyFile.map { ClusterFile.resolve($0, from: path) }
         settings.agent.tokenFile = tokenFile ?? settings.agent.tokenFile.map { ClusterFile.resolve($0, from: path) }
@@ -73,7 +76,9 @@ struct AgentArguments: ParsableArguments {
         // Without the token, the agent decides by the user.
         if tokenFile == nil, path.map({ access($0, R_OK) }) != 0 { path = nil }
         var call = HTTPCall(service: address)
-        call.authorization = try path.map { "Bearer " + (try token(in: $0)) }
+        let passed = isOwn ? Installation.credentialVariables[Installation.token] : nil
+        let secret = try path.map { try token(in: $0) } ?? passed.map { try token(in: $0, of: "OPENSIPS_BIN_TOKEN") }
+        call.authorization = secret.map { "Bearer " + $0 }
         return AgentCall(call: call)
     }
 

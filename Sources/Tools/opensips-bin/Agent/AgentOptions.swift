@@ -98,9 +98,12 @@ struct AgentOptions: ParsableArguments {
         return service
     }
 
-    /// The keys and the token that systemd has passed to this process.
+    /// The keys and the token that systemd or the environment has passed to this process.
     var passedCredentials: [String: [UInt8]] {
-        get throws { try environmentVariable("CREDENTIALS_DIRECTORY").map(Installation.credentials) ?? [:] }
+        get throws {
+            let files = try environmentVariable("CREDENTIALS_DIRECTORY").map(Installation.credentials) ?? [:]
+            return files.merging(Installation.credentialVariables) { $1 }
+        }
     }
 
     /// Returns all settings of a running agent.

@@ -49,6 +49,13 @@ enum Installation {
         return lstat("/run/systemd/units/invocation:opensips-bin.unlink.service", &status) == 0 && hasService(process)
     }
 
+    /// The keys and the tokens in the environment, by the names of their files.
+    static var credentialVariables: [String: [UInt8]] {
+        [keys: "GOSSIP_KEYS", token: "TOKEN", readToken: "READ_TOKEN"].compactMapValues { name in
+            ClusterFile.environment(name).flatMap { $0.isEmpty ? nil : Array($0.utf8) }
+        }
+    }
+
     /// Returns the keys, the tokens and the settings in a folder, by name. A blank file counts as missing, because the unit passes one instead.
     static func credentials(in folder: String) throws -> [String: [UInt8]] {
         var found: [String: [UInt8]] = [:]
@@ -69,7 +76,7 @@ enum Installation {
 }
 
 extension RunRecord {
-    private static var file: WholeFile? { Installation.ownRuntimeFolder.map { WholeFile("\($0)/running.json") } }
+    private static func file(in folder: String) -> WholeFile { WholeFile("\(folder)/running.json") }
 
     /// Returns a record with the arguments of this process after the name of its command, such as `agent run`.
     static var ofThisProcess: RunRecord {
@@ -78,10 +85,17 @@ extension RunRecord {
     }
 
     /// The record of the service that has just ended; nil without a usable one.
-    static var saved: RunRecord? { (try? file?.contents(upTo: 64 << 20)).flatMap { RunRecord(bytes: $0) } }
+    static var saved: RunRecord? { Installation.ownRuntimeFolder.flatMap(record) }
+
+    /// The record of the packaged agent, for root.
+    static var ofService: RunRecord? { record(in: Installation.agentRuntimeFolder) }
+
+    private static func record(in folder: String) -> RunRecord? {
+        (try? file(in: folder).contents(upTo: 64 << 20)).flatMap { RunRecord(bytes: $0) }
+    }
 
     func write() throws {
-        guard let file = Self.file else { return }
+        guard let file = Installation.ownRuntimeFolder.map(Self.file) else { return }
         do { try file.replace(with: bytes, mode: 0o600) } catch {
             throw CommandFailure("cannot write \(file.path): \(error)")
         }
