@@ -4,6 +4,7 @@ import BINManagement
 import BINMember
 import BINMessages
 import BINTransport
+import ManagementProtocol
 import NIOPosix
 import Phrases
 import Scheduling
@@ -52,9 +53,9 @@ final class OperatorRepair: Sendable {
     {
         guard !isPlanning.act({ exchange(&$0, with: true) }) else { throw ServerFailure("another repair is running") }
         defer { isPlanning.act { $0 = false } }
-        let (nodes, packets, ids, start) = try await act { [place] in
-            ($0.sources + [place.node], $0.packets, $0.ids, $1)
-        }
+        let (sources, packets, ids, start) = try await act { ($0.sources, $0.packets, $0.ids, $1) }
+        var nodes = sources + [place.node]
+        if case .serving = right { nodes.removeAll(where: isOnlyListed) }
         if case .node(let node) = right, !nodes.contains(node) {
             throw ServerFailure(
                 "node \(node) is none of the servers, which are \(nodes.sorted().map(String.init).listed)")
@@ -100,6 +101,11 @@ final class OperatorRepair: Sendable {
         }
         thread.wake()
         return (plan, omissions)
+    }
+
+    /// Returns whether a node has a row, but neither a link nor an agent that has ever answered, as one that is being added.
+    private func isOnlyListed(_ node: Int32) -> Bool {
+        local.listedPeers?[node]?.isReachable == false && others.table.act { $0.hosts[node]?.heard == nil }
     }
 
     /// Ends the server's own sync of calls if that has failed. The server keeps the calls that it has (HE-55).

@@ -53,7 +53,8 @@ final class AgentReload: Sendable {
         let file = new.configurationFile.map { "\($0): " } ?? ""
         guard restart.isEmpty else {
             throw ServiceFailure(
-                description: "\(file)a change of \(restart.listed) needs a restart of the agent; nothing is changed")
+                description: "\(file)a change of \(restart.listed) needs a restart of the agent; nothing is changed. "
+                    + "'agent reload --restart' restarts the service without moving a tag")
         }
         if let keys = new.keys, keys != old.keys {
             if let gossip, let reason = await conflict(of: keys, in: gossip) {

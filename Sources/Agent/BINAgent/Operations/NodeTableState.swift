@@ -57,8 +57,9 @@ extension [NodeTableState] {
     }
 
     /// The servers that must read their table again, the backups first.
-    package var reloadOrder: [Int32] {
-        let pending = filter { !$0.hasRow }.sorted { $0.node < $1.node }
-        return (pending.filter { !$0.serves } + pending.filter(\.serves)).map(\.node)
+    package var reloadOrder: [Int32] { filter { !$0.hasRow }.backupsFirst }
+
+    package var backupsFirst: [Int32] {
+        sorted { ($0.serves ? 1 : 0, $0.node) < ($1.serves ? 1 : 0, $1.node) }.map(\.node)
     }
 }

@@ -76,6 +76,9 @@ struct PlannedWorkSite: Sendable {
             }
             let changedAt = CaptureTime.now
             let unconfirmed = try await planner.confirm(subject, over: agent.gossipNode)
+            if case .drain(let node) = subject {
+                try await agent.gossipNode?.awaitWaiver(of: node, isDrained: planner.drained.contains(node))
+            }
             try await AgentConsole(agent).awaitPicture(from: changedAt)
             let answer: JSONValue = [
                 "order": planner.order(for: subject)?.json ?? .null, "unconfirmed": .array(unconfirmed.map { .of($0) }),

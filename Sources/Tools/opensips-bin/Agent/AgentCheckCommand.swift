@@ -5,7 +5,7 @@ import BINWire
 struct AgentCheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Show which steps of the agent's set-up are active, and the next one with its cost.",
+        abstract: "During the set-up: show the steps that are done, and the next one.",
         discussion: """
             opensips-bin agent check
 

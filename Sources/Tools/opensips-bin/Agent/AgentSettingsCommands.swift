@@ -28,12 +28,17 @@ struct AgentValidateCommand: AsyncParsableCommand {
     func run() async throws {
         var (options, record) = (options, RunRecord())
         options.api.file = file ?? options.api.file
-        guard let path = options.api.path else { throw ValidationError("there is no configuration file; name one") }
+        guard let path = options.api.path ?? (SettingVariables(environmentVariable).isEmpty ? nil : "The environment")
+        else {
+            throw ValidationError("there is no configuration file; name one")
+        }
         do {
             // A mistake in the file matters more than the right to read the keys.
             _ = try options.service(&record)
             let service = try options.runningService(
-                &record, credentials: Installation.credentials(in: Installation.folder))
+                &record,
+                credentials: Installation.credentials(in: Installation.folder).merging(Installation.credentialVariables)
+                { $1 })
             for warning in options.warnings(about: service) { Terminal.complain(warning) }
             for weakness in service.plan?.weaknesses ?? service.settings.failover.weaknesses {
                 Terminal.complain("warning: \(weakness)")
@@ -52,6 +57,7 @@ struct AgentReloadCommand: AsyncParsableCommand {
         abstract: "Let the running agent apply its configuration file, its keys and its token.",
         discussion: """
             sudo opensips-bin agent reload
+            sudo opensips-bin agent reload --restart
 
             This is the same as 'systemctl reload opensips-bin', but prints the result. A reload changes the mode and the limits \
             of 'heal', 'notify', 'publish' of 'programs', the keys and the token. After any other change or a mistake, it fails, \
@@ -64,7 +70,23 @@ struct AgentReloadCommand: AsyncParsableCommand {
 
     @OptionGroup var agent: AgentArguments
 
+    @Flag(
+        help: "Apply any change by restarting the packaged agent. Failover is paused meanwhile, so that no tag moves.")
+    var restart = false
+
+    private func restartService() async throws {
+        guard geteuid() == 0 else { throw CommandFailure("run this with sudo") }
+        guard var running = RunRecord.ofService, let options = try? AgentOptions.parse(running.arguments) else {
+            throw CommandFailure("the service opensips-bin does not run")
+        }
+        var present = RunRecord()
+        let new = try options.runningService(&present, credentials: Installation.credentials(in: Installation.folder))
+        try await AgentRestart(from: options.service(&running).settings, to: new.settings).perform()
+        Terminal.write("restarted\n")
+    }
+
     func run() async throws {
+        if restart { return try await restartService() }
         guard let control = try await AgentControl(agent) else { throw CommandFailure("no agent runs on this machine") }
         Terminal.write(try await control.reload() + "\n")
     }
@@ -78,7 +100,7 @@ struct AgentNotifyCommand: AsyncParsableCommand {
             sudo opensips-bin agent notify
 
             The command runs with the user and the rights of the agent. Its standard input is one JSON object with event (found, \
-            over, silenced or test), key, time, since, rule, severity, summary, host, node, finding and dropped.
+            over, silenced, takeover, restart, downtime or test), key, time, since, rule, severity, summary, host, node, finding and dropped.
 
             Exit status: 0 the command has succeeded, 1 it has failed, or the agent does not answer, 2 wrong usage.
             """)

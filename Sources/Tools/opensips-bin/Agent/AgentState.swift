@@ -12,7 +12,7 @@ struct NoAgent: Error, CustomStringConvertible {
     static func failure(_ error: any Error, at call: HTTPCall) -> any Error {
         let sentence = "no agent answers at http://\(call.server) (\(error))"
         guard error as? HTTPCallError != .timeout else { return CommandFailure(sentence) }
-        return NoAgent(description: sentence + ": 'systemctl enable --now opensips-bin' starts one")
+        return NoAgent(description: sentence + ": 'sudo opensips-bin agent setup' sets one up, and starts it")
     }
 }
 
@@ -42,6 +42,8 @@ struct AgentState: Sendable {
         takeovers = diagnosis["takeovers"]?.array ?? []
         counts = try await client.list("counts")["nodes"]?.array ?? []
     }
+
+    var overall: OverallState { OverallState(findings, blindSpots: blindSpots) }
 
     func list(_ name: String) -> [JSONValue] { cluster[name]?.array ?? [] }
 

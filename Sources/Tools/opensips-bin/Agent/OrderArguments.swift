@@ -11,6 +11,10 @@ import Phrases
 struct TimeSpan: ExpressibleByArgument {
     let seconds: Int64
 
+    var defaultValueDescription: String { "\(seconds)" }
+
+    init(seconds: Int64) { self.seconds = seconds }
+
     init?(argument: String) {
         guard let nanoseconds = Moment.duration(argument[...]), nanoseconds >= 1_000_000_000 else { return nil }
         seconds = nanoseconds / 1_000_000_000
@@ -33,6 +37,10 @@ struct OrderArguments: ParsableArguments {
 }
 
 extension AgentCall {
+    var orders: [JSONValue] {
+        get async throws { try await object(.listOrders)["orders"]?.array ?? [] }
+    }
+
     /// Gives an order, or ends it, and returns the order that is active afterwards. Throws an error if the agent
     /// cannot save the change.
     @discardableResult

@@ -12,9 +12,10 @@ import Phrases
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show the whole cluster on one screen, as the agent of this machine knows it.",
+        abstract: "Start here: say whether the whole cluster is healthy, on one screen.",
         discussion: """
             opensips-bin status
+            opensips-bin status --wait 5m
 
             Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, the \
             owners and voters of the tags that the agents move, planned work, whether each backup could take over, what that would lose, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
@@ -31,11 +32,32 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.")
     var json = false
 
+    @Option(
+        defaultAsFlag: TimeSpan(seconds: 120),
+        help: "First wait until the cluster is healthy, but at most this long, such as 90 or 5m.")
+    var wait: TimeSpan?
+
+    /// An agent that does not answer may be starting.
+    private func awaitedState() async throws -> AgentState {
+        let deadline = ContinuousClock.now + .seconds(wait?.seconds ?? 0)
+        while .now < deadline {
+            if let state = try? await AgentState(from: agent.client(isQuiet: true).call), state.overall == .healthy {
+                return state
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+        return try await agent.state()
+    }
+
     func run() async throws {
-        let state = try await agent.state()
-        let (verdict, status): (String, Int32) =
-            state.findings.contains { $0.severity > .notice }
-            ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
+        let state = try await awaitedState()
+        let verdict = state.overall.rawValue
+        let status: Int32 =
+            switch state.overall {
+            case .healthy: 0
+            case .faulty: 3
+            case .unproved: 4
+            }
         // A witness has no list of leases.
         let leases = (try? await agent.client(isQuiet: true).object(.listLeases))?["leases"]?.array ?? []
         let upgrade = await upgrade(in: state, isHealthy: status == 0)
@@ -116,6 +138,16 @@ struct StatusCommand: AsyncParsableCommand {
         }
         output.append("\n")
         table.write(to: output)
+        let lacksMajority = tags.contains { tag in
+            let voters = tag["voters"]?.array ?? []
+            return tag["owner"] == .null && tag["seen"] != .bool(false)
+                && voters.count(where: silent.contains) * 2 >= voters.count
+        }
+        if lacksMajority {
+            output.append(
+                "There is no majority. If the other servers are off, run 'opensips-bin failover alone' beside the last one.\n"
+            )
+        }
     }
 
     private func write(_ leases: [JSONValue], to output: OutputBuffer) {

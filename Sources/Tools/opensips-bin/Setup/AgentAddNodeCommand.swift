@@ -10,6 +10,7 @@ struct AgentAddNodeCommand: AsyncParsableCommand {
         abstract: "Add the loopback node to all servers, and leave them equal.",
         discussion: """
             sudo opensips-bin agent add-node
+            sudo opensips-bin agent add-node --reload
 
             Run it on one server, when all agents run. It stops unless a new node is harmless for calls. It then adds the row to \
             the table of the server's db_url: in SQLite, in db_text, or with psql or mysql. If the hosts have tables of their own, \
@@ -27,6 +28,12 @@ struct AgentAddNodeCommand: AsyncParsableCommand {
 
     @Flag(help: "State that the tables of all servers have the row, so that the command only reloads and repairs.")
     var rowsAdded = false
+
+    @Flag(
+        help:
+            "Reload and repair all servers although they have the node, as after adding or deleting the row of a server."
+    )
+    var reload = false
 
     func run() async throws {
         let settings = try agent.settings()
@@ -47,6 +54,6 @@ struct AgentAddNodeCommand: AsyncParsableCommand {
             }
             try await addition.requirePreparedTables()
         }
-        try await addition.complete()
+        try await addition.complete(reloadsAll: reload)
     }
 }

@@ -21,7 +21,7 @@ struct AgentSetupCommand: AsyncParsableCommand {
             The service has a user of its own. It gets the groups and the folder that the server's files need, and the command \
             waits until the running agent has asked its server.
 
-            Exit status: 0 the host is set up, 1 nothing was changed, a step has failed, or the agent cannot ask its server, 2 wrong usage.
+            Exit status: 0 the host is set up, or a dry run is complete; 1 nothing was changed, a step has failed, or the agent cannot ask its server; 2 wrong usage.
             """)
 
     @Option(
@@ -63,32 +63,53 @@ struct AgentSetupCommand: AsyncParsableCommand {
     @Flag(help: "Carry out the plan without asking.")
     var yes = false
 
+    @Flag(help: "Show the plan, change nothing, and exit with 0.")
+    var dryRun = false
+
+    @Flag(help: "Print one JSON object with host, requirements, plan, done and next. This needs --yes or --dry-run.")
+    var json = false
+
     func validate() throws {
+        guard !(yes && dryRun) else { throw ValidationError("--yes and --dry-run cannot be combined") }
+        guard !json || yes || dryRun else { throw ValidationError("--json needs --yes or --dry-run") }
         guard address != nil || interface == nil else { throw ValidationError("--interface needs --address") }
         guard tag ?? address != nil || preference ?? witness == nil else {
             throw ValidationError("--preference and --witness-ip need --tag or --address")
         }
-        guard keyFile != "-" || yes else { throw ValidationError("--key-file - needs --yes") }
+        guard keyFile != "-" || yes || dryRun else { throw ValidationError("--key-file - needs --yes or --dry-run") }
     }
 
     func run() async throws {
         let survey = try await SetupSurvey(self)
         let plan = try await SetupPlan(self, survey)
-        Terminal.write("\(survey.heading.printable)\n\n")
         let requirements = await survey.requirements { process in
             plan.stopUnlinks || plan.startsService && process.map(Installation.hasService) == true
         }
-        for paragraph in requirements { Terminal.write("\(paragraph.printable)\n\n") }
+        for paragraph in [survey.heading] + requirements { say("\(paragraph.printable)\n\n") }
+        if !plan.isEmpty { say("The plan:\n" + plan.lines.map { "  \($0.printable)\n" }.joined() + "\n") }
+        let next = dryRun ? [] : try await carryOut(plan) + survey.nextSteps(after: plan)
+        if dryRun { say(plan.isEmpty ? "Nothing needs a change.\n" : "Nothing is changed.\n") }
+        for paragraph in next { say("\n\(paragraph.printableLines)\n") }
+        guard json else { return }
+        func texts(_ lines: [String]) -> JSONValue { .array(lines.map { .string($0) }) }
+        let result: JSONValue = [
+            "host": .string(survey.heading), "requirements": texts(requirements), "plan": texts(plan.lines),
+            "done": .bool(!dryRun), "next": texts(next),
+        ]
+        Terminal.write(result.text + "\n")
+    }
+
+    private func say(_ text: String) { if !json { Terminal.write(text) } }
+
+    /// Returns what the running agent still lacks, as paragraphs.
+    private func carryOut(_ plan: SetupPlan) async throws -> [String] {
         if !plan.isEmpty {
-            Terminal.write("The plan:\n" + plan.lines.map { "  \($0.printable)\n" }.joined() + "\n")
             try confirm()
             try await plan.perform()
         }
         let shortfall = try await plan.access?.prove()
-        Terminal.write(plan.isEmpty ? "Nothing needs a change\(shortfall == nil ? "" : " here").\n" : "Done.\n")
-        for paragraph in [shortfall].compactMap(\.self) + survey.nextSteps(after: plan) {
-            Terminal.write("\n\(paragraph.printableLines)\n")
-        }
+        say(plan.isEmpty ? "Nothing needs a change\(shortfall == nil ? "" : " here").\n" : "Done.\n")
+        return [shortfall].compactMap(\.self)
     }
 
     private func confirm() throws {

@@ -69,11 +69,11 @@ struct NodeAddition {
     }
 
     /// Reloads the tables, waits for all links, and makes the servers equal.
-    func complete() async throws {
+    func complete(reloadsAll: Bool) async throws {
         let before = try await hosts()
         let servers = before.all.map(\.node)
         let since = before.areEqual ? CaptureTime.now.secondsSinceEpoch : nil
-        for node in before.all.reloadOrder {
+        for node in reloadsAll ? before.all.backupsFirst : before.all.reloadOrder {
             try await reload(node)
             guard try await hosts().all.first(where: { $0.node == node })?.hasRow == true else {
                 throw CommandFailure(

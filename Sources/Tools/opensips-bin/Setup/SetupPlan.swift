@@ -11,6 +11,8 @@ import NIOPosix
 struct SetupPlan {
     private var files: [(file: WholeFile, bytes: [UInt8], mode: mode_t)] = []
     private var commands: [String] = []
+    /// The restart that follows the commands, if the running agent needs one.
+    private var restart: AgentRestart?
     private(set) var lines: [String] = []
     let keyPath: String
     /// Whether the packaged service uses the configuration file.
@@ -72,7 +74,8 @@ struct SetupPlan {
         let needsRestart =
             hasNewKey || hasNewRights
             || !former.agentSettings(plan: nil).changes(to: settings.agentSettings(plan: nil)).restart.isEmpty
-        await planService(needsRestart: needsRestart, movesTags: !former.failover.isEmpty)
+        await planService(
+            needsRestart ? AgentRestart(from: former, to: settings) : nil, movesTags: !former.failover.isEmpty)
     }
 
     /// Returns whether the key changes.
@@ -133,7 +136,7 @@ struct SetupPlan {
         return true
     }
 
-    private mutating func planService(needsRestart: Bool, movesTags: Bool) async {
+    private mutating func planService(_ needed: AgentRestart?, movesTags: Bool) async {
         func holds(_ state: String) async -> Bool {
             await ShellCommand(text: "systemctl is-\(state) opensips-bin").run(within: .seconds(30), isQuiet: true)
                 == nil
@@ -143,14 +146,13 @@ struct SetupPlan {
         if !isActive {
             commands.append("systemctl start opensips-bin")
         } else if !files.isEmpty {
-            commands.append(
-                "systemctl \(needsRestart ? "restart" : "reload") opensips-bin")
+            restart = needed
+            if needed == nil { commands.append("systemctl reload opensips-bin") }
         }
-        lines += commands.map { command in
-            "run '\(command)'"
-                + (movesTags && command.contains("restart")
-                    ? ", which moves the tags of this server unless failover is paused" : "")
-        }
+        lines += commands.map { "run '\($0)'" }
+        guard let restart else { return }
+        let effect = restart.keepsTags ? ", with a short pause of failover" : ", which moves the tags of this server"
+        lines.append("run '\(AgentRestart.command)'" + (movesTags ? effect : ""))
     }
 
     func perform() async throws {
@@ -167,5 +169,6 @@ struct SetupPlan {
             guard let failure = await ShellCommand(text: command).run(within: .seconds(90)) else { continue }
             throw CommandFailure("'\(command)' has failed (\(failure)); 'journalctl -u opensips-bin' says why")
         }
+        try await restart?.perform()
     }
 }
