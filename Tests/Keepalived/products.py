@@ -35,6 +35,10 @@ class Product(ABC):
     @abstractmethod
     def resume(self, host: Host) -> None: ...
 
+    @abstractmethod
+    def serve_alone(self, host: Host) -> None:
+        """Does what the manual advises when the other hosts are off."""
+
 
 class Agent(Product):
     unit = "opensips-bin"
@@ -73,6 +77,10 @@ class Agent(Product):
 
     def resume(self, host: Host) -> None:
         host.run("opensips-bin failover resume")
+
+    def serve_alone(self, host: Host) -> None:
+        wait("the order is taken", lambda: "without a majority" in host.run(
+            "opensips-bin failover alone --reason trial --for 10m", check=False), 15)
 
 
 # All timers have their defaults. vrrp_track_process gets no events in a container, so a script looks for the process.
@@ -162,6 +170,9 @@ class Keepalived(Product):
     def resume(self, host: Host) -> None:
         for tag, _ in self.layout.floating:
             host.write(f"/etc/keepalived/drained-{tag}", "0")
+
+    def serve_alone(self, host: Host) -> None:
+        pass
 
 
 PRODUCTS: dict[str, type[Product]] = {"keepalived": Keepalived, "agent": Agent}

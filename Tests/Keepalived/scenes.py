@@ -91,6 +91,18 @@ def last_server_restarted(pair: Pair) -> Steps:
     pair.product.resume(pair.backup)
 
 
+@scene("server restarts, backup lacks the socket", window=25)
+def backup_without_socket(pair: Pair) -> Steps:
+    def restart_backup(former: str, new: str) -> None:
+        pair.backup.run(f"sed -i s/udp:{former}:/udp:{new}:/ /etc/opensips/opensips.cfg; systemctl restart opensips")
+
+    restart_backup(pair.address, mistyped := pair.address[:-1])
+    sleep(8)
+    pair.owner.run("systemctl stop opensips; sleep 5; systemctl start opensips")
+    yield
+    restart_backup(mistyped, pair.address)
+
+
 # MARK: The daemon, which is keepalived or the agent
 
 
@@ -106,6 +118,14 @@ def daemon_hung(pair: Pair) -> Steps:
     pair.owner.run(f"systemctl kill --signal STOP {pair.product.unit}")
     yield
     pair.owner.run(f"systemctl kill --signal CONT {pair.product.unit}", check=False)
+
+
+@scene("daemons stand still in turn", window=25)
+def daemons_stall(pair: Pair) -> Steps:
+    for host in pair.servers * 3:
+        host.run(f"systemctl kill --signal STOP {pair.product.unit}; sleep 2.5")
+        host.run(f"systemctl kill --signal CONT {pair.product.unit}; sleep 0.5", check=False)
+    yield
 
 
 @scene("daemon stopped")
@@ -198,6 +218,34 @@ def witness_lost(pair: Pair) -> Steps:
 @scene("backup and witness lost, 15 s", window=35, loses_majority=True)
 def majority_lost(pair: Pair) -> Steps:
     yield from power_cut([pair.backup, pair.witness], 15)
+
+
+@scene("backup drained and off, witness flaps", window=40)
+def witness_during_repair(pair: Pair) -> Steps:
+    pair.product.drain(pair.backup)
+    pair.backup.power_off()
+    for connected in (False, True) * 4:
+        pair.witness.connect(connected)
+        sleep(4)
+    yield
+    pair.backup.power_on()
+    pair.backup.await_boot()
+    pair.product.resume(pair.backup)
+
+
+@scene("owner serves alone, others boot apart", window=50, loses_majority=True)
+def lone_server(pair: Pair) -> Steps:
+    others = [pair.backup, pair.witness]
+    for host in others:
+        host.power_off()
+    pair.product.serve_alone(pair.owner)
+    for bridge, seconds in (("island", 25), (f"switch-{pair.interface}", 0)):
+        for host in others:
+            if not host.is_running:
+                host.power_on()
+            shell(f"ip link set {host.port} master {bridge}")
+        sleep(seconds)
+    yield
 
 
 @scene("all hosts boot", window=30)
@@ -304,11 +352,11 @@ def networkd_restarted(pair: Pair) -> Steps:
     yield
 
 
-def announce(pair: Pair, host: Host) -> None:
+def announce(pair: Pair, host: Host, address: str) -> None:
     host.network(f"""python3 -c 'if True:
         import socket
         link = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
-        mac, ip = bytes.fromhex("{host.mac(pair.interface).replace(":", "")}"), socket.inet_aton("{pair.address}")
+        mac, ip = bytes.fromhex("{host.mac(pair.interface).replace(":", "")}"), socket.inet_aton("{address}")
         request = bytes.fromhex("0001 0800 06 04 0001") + mac + ip + bytes(6) + ip
         link.sendto(request, ("{pair.interface}", 0x806, 0, 0, bytes([255] * 6)))'""")
 
@@ -316,14 +364,14 @@ def announce(pair: Pair, host: Host) -> None:
 @scene("address added on backup", SEPARATE)
 def added_on_backup(pair: Pair) -> Steps:
     pair.backup.network(pair.layout.adding(pair.address, pair.interface))
-    announce(pair, pair.backup)
+    announce(pair, pair.backup, pair.address)
     yield
     pair.backup.network(removing(pair) + " || true")
 
 
 @scene("stranger announces address", SEPARATE, window=20)
 def announced_elsewhere(pair: Pair) -> Steps:
-    announce(pair, pair.witness)
+    announce(pair, pair.witness, pair.address)
     yield
 
 
@@ -344,6 +392,28 @@ def owner_cut_off(pair: Pair) -> Steps:
     sleep(8)
     pair.owner.connect(True)
     yield
+
+
+def stray(pair: Pair, host: Host) -> Steps:
+    """Puts a host into a VLAN in which the witness sends two broadcasts per second."""
+    for port in (host.port, pair.witness.port):
+        shell(f"ip link set {port} master island")
+    for _ in range(30):
+        announce(pair, pair.witness, f"{pair.layout.prefix}3")
+        sleep(0.5)
+    yield
+    for port in (host.port, pair.witness.port):
+        shell(f"ip link set {port} master switch-{pair.interface}")
+
+
+@scene("owner in the wrong VLAN", SEPARATE, window=20)
+def wrong_vlan(pair: Pair) -> Steps:
+    yield from stray(pair, pair.owner)
+
+
+@scene("backup in the wrong VLAN", SEPARATE, window=20)
+def backup_in_wrong_vlan(pair: Pair) -> Steps:
+    yield from stray(pair, pair.backup)
 
 
 @scene("firewall between daemons", window=20)

@@ -5,6 +5,8 @@ import socket
 import threading
 import time
 
+from network import Host
+from pair import ask
 from phone import PATIENCE
 
 PORT = 5070
@@ -24,6 +26,10 @@ class Users:
         # The Route header of each call that is going on.
         self.calls: dict[str, str] = {}
         self.failures: list[str] = []
+        self.numbers = itertools.count()
+        self.resume()
+
+    def resume(self) -> None:
         self.is_ending = False
         self.thread = threading.Thread(target=self._act, daemon=True)
         self.thread.start()
@@ -32,8 +38,17 @@ class Users:
         self.is_ending = True
         self.thread.join()
 
+    def lost_records(self, server: Host) -> list[str]:
+        """Returns a sentence for each phone and call that a server lacks, or has too many."""
+        has_prefixes = "ul_dump" not in ask(server, "which")
+        domains = ask(server, "usrloc:dump" if has_prefixes else "ul_dump")["Domains"]
+        phones = {record["AOR"].split("@")[0] for record in domains[0]["AORs"]}
+        dialogs = ask(server, "dialog:list" if has_prefixes else "dlg_list")["Dialogs"]
+        calls = {dialog["callid"] for dialog in dialogs if dialog["state"] < 5}
+        return [f"{server.name} is wrong about {name}" for name in (phones ^ self.phones) | (calls ^ set(self.calls))]
+
     def _act(self) -> None:
-        for number in itertools.takewhile(lambda _: not self.is_ending, itertools.count()):
+        for number in itertools.takewhile(lambda _: not self.is_ending, self.numbers):
             if self._request("REGISTER", phone := f"phone{number}", 1, "Expires: 3600"):
                 self.phones.add(phone)
             if answer := self._request("INVITE", call := f"call{number}", 1):
@@ -46,10 +61,11 @@ class Users:
             time.sleep(0.15)
 
     def _lines(self, method: str, name: str, sequence: int) -> list[str]:
-        uri, tag = f"sip:{name}@{self.own}", ";tag=b" if method in ("ACK", "BYE") else ""
+        # Each call goes to the phone with its number.
+        uri, tag = f"sip:{name.replace('call', 'phone')}@{self.own}", ";tag=b" if method in ("ACK", "BYE") else ""
         return [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {self.own};branch=z9hG4bK{method}{name}",
                 f"From: <{uri}>;tag=a", f"To: <{uri}>{tag}", f"Contact: <{uri}>", f"Call-ID: {name}",
-                f"CSeq: {sequence} {method}"]
+                f"CSeq: {sequence} {method}", "Max-Forwards: 70"]
 
     def _send(self, *lines: str) -> None:
         self.socket.sendto("\r\n".join([*lines, "Content-Length: 0", "", ""]).encode(), self.server)
