@@ -8,17 +8,23 @@ import Phrases
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "opensips-bin",
-        abstract: "Watch and heal clusters of OpenSIPS servers, and work with BIN, their replication protocol.",
+        abstract: "Work with BIN, the replication protocol of OpenSIPS, and watch and heal clusters of servers.",
         discussion: """
-            Set up the agent of a host    sudo opensips-bin agent setup
+            The toolkit:
+            What is in a capture?         opensips-bin inspect x.pcap
+            Receive packets               opensips-bin listen --tcp 127.0.0.1:5555
+            Send packets                  opensips-bin send --to tcp:127.0.0.1:5555 x.json
+            Which messages are there?     opensips-bin describe
+
+            The agent:
+            Set it up on a host           sudo opensips-bin agent setup
             Is the cluster healthy?       opensips-bin status
             What is wrong, and why?       opensips-bin doctor
-            Where is a phone registered?  opensips-bin contacts --aor alice
+            Why did a phone not ring?     sudo opensips-bin timeline --aor alice
             What happened last night?     opensips-bin history
             Prepare a host for a reboot   sudo opensips-bin failover drain --for 30m
-            What is in a capture?         opensips-bin inspect x.pcap
 
-            Without a capture, commands ask the agent of this machine. If none runs, they ask the server of this machine. If the \
+            Without a capture, commands ask the agent of this machine. If no agent runs, they ask the server of this machine. If the \
             configuration file lists nodes, they join that cluster instead: see help join.
 
             Times are in local time, on the command line and in the output. With --utc, every command uses UTC. In JSON, \
@@ -27,10 +33,16 @@ struct RootCommand: AsyncParsableCommand {
         version: version,
         groupedSubcommands: [
             CommandGroup(
-                name: "Everyday",
+                name: "Toolkit",
+                subcommands: [
+                    InspectCommand.self, ListenCommand.self, SendCommand.self, DescribeCommand.self,
+                    RecordCommand.self, ConvertCommand.self, ReplayCommand.self, WatchCommand.self,
+                ]),
+            CommandGroup(
+                name: "Agent",
                 subcommands: [
                     StatusCommand.self, DoctorCommand.self, ContactsCommand.self, DialogsCommand.self,
-                    HistoryCommand.self, AgentCommand.self, FailoverCommand.self,
+                    TimelineCommand.self, HistoryCommand.self, AgentCommand.self, FailoverCommand.self,
                 ]),
             CommandGroup(
                 name: "Further cluster",
@@ -39,20 +51,12 @@ struct RootCommand: AsyncParsableCommand {
                     ProfilesCommand.self, PipesCommand.self, CompatCommand.self,
                 ]),
             CommandGroup(
-                name: "Capture",
-                subcommands: [InspectCommand.self, TimelineCommand.self, RecordCommand.self, ConvertCommand.self]),
-            CommandGroup(
                 name: "Standalone",
                 subcommands: [
-                    ConsoleCommand.self, WatchCommand.self, MirrorCommand.self, RelayCommand.self, GossipCommand.self,
+                    ConsoleCommand.self, MirrorCommand.self, RelayCommand.self, GossipCommand.self,
                     JoinCommand.self, PingCommand.self, MessageCommand.self,
                 ]),
-            CommandGroup(
-                name: "Implementers",
-                subcommands: [
-                    DescribeCommand.self, ListenCommand.self, SendCommand.self, ReplayCommand.self,
-                    VectorsCommand.self, ConformanceCommand.self,
-                ]),
+            CommandGroup(name: "Implementers", subcommands: [VectorsCommand.self, ConformanceCommand.self]),
         ])
 
     /// Runs on the main thread, because on any other thread a synchronous command would block the handling of signals.

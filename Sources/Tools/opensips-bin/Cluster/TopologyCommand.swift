@@ -9,7 +9,7 @@ import Phrases
 struct TopologyCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "topology",
-        abstract: "Show the nodes of a cluster: their releases, links, capabilities and sharing tags.",
+        abstract: "If a link or a sync is in doubt: list the nodes, links and capabilities.",
         discussion: """
             sudo opensips-bin topology
             opensips-bin topology capture.pcap

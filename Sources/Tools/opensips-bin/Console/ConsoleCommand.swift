@@ -9,7 +9,7 @@ import BINWire
 struct ConsoleCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "console",
-        abstract: "Show a cluster in the browser: nodes, links, findings, phones and calls, at any moment.",
+        abstract: "For a capture, or without an agent: show a cluster in the browser.",
         discussion: """
             sudo opensips-bin console
             opensips-bin console capture.pcap

@@ -12,7 +12,7 @@ import NIOPosix
 struct DoctorCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Find out what is wrong in a cluster, and how to repair it.",
+        abstract: "If a cluster is faulty: explain each fault, with evidence and a remedy.",
         discussion: """
             sudo opensips-bin doctor
             opensips-bin doctor --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
