@@ -9,7 +9,7 @@ import Testing
     @Test func `the story of a phone comes from all agents, and outlasts their restarts`() async throws {
         try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             try await Player.play(
-                ["start agent 1", "start agent 2", "wait 30", "register 1 alice", "wait 2"], at: site)
+                ["start agent 1", "start agent 2", "wait 30", "register alice at 1", "wait 2"], at: site)
             try await Player.play(
                 ["stop agent 1", "stop agent 2", "start agent 1", "start agent 2", "wait 30"], at: site)
             let answer = try #require(try await site.agents[2]?.get("/v1/stories?aor=alice")?.first)
