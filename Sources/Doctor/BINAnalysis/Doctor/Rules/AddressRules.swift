@@ -6,7 +6,8 @@ extension DiagnosticRule {
         explanation: """
             A floating address has stopped answering the SIP probes of a backup, although its owner passes its own checks.
 
-            Either phones do not reach the owner, or they would not reach that backup. The agents cannot tell which, so the tag stays.
+            Either phones do not reach the owner, or they would not reach that backup. The agents cannot tell which, so the \
+            tag does not move.
 
             Check the firewalls and the network of both hosts. If phones are not served, move the tag.
             """
@@ -19,7 +20,7 @@ extension DiagnosticRule {
             Something has removed a floating address from its owner, or added it to another host, and the agent has undone that. \
             Three such changes within a minute are a warning.
 
-            Each time, the requests of phones can get lost for a moment.
+            At each change, the requests of phones can get lost for a moment.
 
             Find the program that moves the address, such as keepalived, and disable it.
             """
@@ -30,7 +31,7 @@ extension DiagnosticRule {
         explanation: """
             A server has never answered the SIP probes of its agent, or has no UDP socket for them.
 
-            If its SIP workers get stuck, its sharing tags may stay.
+            If its SIP workers get stuck, its sharing tags may not move.
 
             Let the routing script answer the OPTIONS requests of its own host, or switch the probes off with `sip: none`.
             """

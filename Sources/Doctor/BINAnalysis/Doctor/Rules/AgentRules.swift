@@ -20,7 +20,7 @@ extension DiagnosticRule {
             A witness, or the agent of another server, has been silent for half a minute. It was stopped, it \
             fails at each start, or a firewall drops its port.
 
-            That server is not checked or healed, and the agent does not vote on sharing tags.
+            The silent agent's server is not checked or healed, and the agent does not vote on sharing tags.
 
             Start the agent, or look at its journal.
             """
@@ -32,7 +32,7 @@ extension DiagnosticRule {
         explanation: """
             An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The node \
             has the wrong address family or scheme, another program has its port, or the server has disabled it. The agent \
-            also keeps it down while it could cost calls, or make a server of 4.0 hang.
+            also keeps the link down while a link could cause lost calls, or make a server of 4.0 hang.
 
             The agent cannot heal its server, or take a sharing tag from it.
 
@@ -45,13 +45,14 @@ extension DiagnosticRule {
         "failed-command", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .plain,
         traits: [.ofEachAgent], consequences: [.missingAddress],
         explanation: """
-            A host cannot add, remove or announce the address of a sharing tag, or the command `started` of the tag has failed there. The agent \
-            tries three times, and then leaves the tag to another server for five minutes. If none can take it, the agent keeps the tag, and goes on trying.
+            A host cannot add, remove or announce the address of a sharing tag, or the command `started` of the tag has failed \
+            there. The agent tries three times, and then leaves the tag to another server for five minutes. If no server can \
+            take the tag, the agent keeps it, and goes on trying.
 
             The work of the command is missing on that host, such as the floating address.
 
-            Check the name of the interface, or run the command by hand to see its error. It must also succeed if its work is in place, so write `ip addr replace` \
-            instead of `ip addr add`.
+            Check the name of the interface, or run the command by hand to see its error. The command must also succeed if its \
+            work is already done, so write `ip addr replace` instead of `ip addr add`.
             """
     ) { _ in [] }
 
@@ -61,7 +62,7 @@ extension DiagnosticRule {
             A server does not answer the SIP probes of its agent, the interface of a floating address has lost its network, \
             or the command `check` of the failover fails.
 
-            Its sharing tags move to a server that passes these checks, and none moves to it.
+            The server's sharing tags move to a server that passes these checks. No tag moves to the failing server.
 
             Look at the server's log and its routing script, check the interface, or run the command by hand.
             """
@@ -70,8 +71,8 @@ extension DiagnosticRule {
     package static let failoverStopped: Self = Self(
         "failover-stopped", drain: .explainsOwnHost, takeover: .hindersAll, summary: .plain, traits: [.ofEachAgent],
         explanation: """
-            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or \
-            the agents have different settings for the tags. A pause without an end counts, too, after an hour.
+            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or the \
+            agents have different settings for the tags. A pause without an end also causes this finding after an hour.
 
             That server cannot take over after a failure.
 
@@ -87,7 +88,7 @@ extension DiagnosticRule {
 
             The servers stay different after the next partition or restart.
 
-            The finding names the cause. `opensips-bin agent check` prints the next step.
+            `opensips-bin agent check` prints the next step.
             """
     ) { _ in [] }
 
@@ -95,7 +96,8 @@ extension DiagnosticRule {
         "mirror-stopped", drain: .explainsOwnHost, takeover: .unaffected, summary: .confidential,
         traits: [.ofEachAgent],
         explanation: """
-            An agent cannot open or write its mirror, or keeps the stored contacts because the servers lack most of them.
+            An agent cannot open or write its mirror. Or the servers lack most of the stored contacts, so the mirror keeps \
+            these and differs from the servers.
 
             Programs that read the mirror get outdated records.
 
@@ -145,7 +147,7 @@ extension DiagnosticRule {
 
             The operator has missed at least one notification from that host.
 
-            The journal has the output of the command. Correct it, and test it with `opensips-bin agent notify`.
+            The journal has the output of the command. Correct the command, and test it with `opensips-bin agent notify`.
             """
     ) { _ in [] }
 }

@@ -12,8 +12,8 @@ extension DiagnosticRule {
             Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \
             or a firewall blocks it.
 
-            With three nodes or more, packets go through another node if it reaches both. Otherwise both sides continue \
-            alone: phones and calls differ, and a sharing tag can be active twice.
+            With three nodes or more, packets go through a third node that reaches both. Without such a node, both sides \
+            continue alone: phones and calls differ, and a sharing tag can be active twice.
 
             Repair the network. The link can need another minute to return. Unless agents heal, sync the contacts afterwards, \
             because the nodes do not exchange missed changes by themselves.

@@ -9,9 +9,9 @@ extension DiagnosticRule {
             Calls are replicated without a sharing tag, and are in a replicated profile. Each node counts its copy of a \
             call as its own, and adds the counts of the others.
 
-            The profile has each call once per node, so a limit on it refuses calls too early.
+            The profile counts each call once per node, so a limit on it refuses calls too early.
 
-            Give each call a sharing tag. Only the node on which that tag is active then counts it.
+            Give each call a sharing tag. Only the node on which that tag is active then counts the call.
             """
     ) { cluster in
         let doubled = cluster.calls.profiles.sorted { $0.key < $1.key }.compactMap { name, profile in

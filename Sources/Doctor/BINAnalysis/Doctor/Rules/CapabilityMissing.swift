@@ -7,8 +7,7 @@ extension DiagnosticRule {
         "capability-missing", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
         traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
-            A node does not replicate data that the others replicate. Every node announces its capabilities when a link comes \
-            up. One is missing in the list of this node.
+            A node does not replicate data that the others replicate.
 
             The node drops the packets of this capability, and sends none.
 

@@ -6,7 +6,7 @@ extension DiagnosticRule {
             differences between clocks. Each REGISTER and call shows the clock of its node.
 
             If the clock is fast, the phones of the node stay too long on the others, and the phones of the others disappear \
-            too early on the node. If it is slow, the opposite happens.
+            too early on the node. If the clock is slow, the opposite happens.
 
             Synchronise the clocks of all nodes.
             """

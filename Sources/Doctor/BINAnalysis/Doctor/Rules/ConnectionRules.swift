@@ -14,8 +14,8 @@ extension DiagnosticRule {
         "small-mtu", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [.blocksSyncs],
         consequences: linkRules,
         explanation: """
-            The way between two nodes loses large packets, and passes small ones. A tunnel or VPN has a lower MTU than the \
-            hosts assume, and the ICMP message that would tell them is dropped.
+            The path between two nodes loses large packets, and passes small ones. A tunnel or VPN has a lower MTU than the \
+            hosts assume, and the ICMP message that reports this MTU is dropped.
 
             PINGs and single phones work. The first sync or large call then blocks the connection for good: TCP repeats one \
             segment, although the receiver has acknowledged later ones.
@@ -42,7 +42,8 @@ extension DiagnosticRule {
         consequences: linkRules,
         explanation: """
             A host accepts the connections of a node, and closes each at once. The port belongs to a proxy without a server \
-            behind it, to another service, or to bins: where the URL says bin:. A server with too many connections does the same.
+            behind it, to another service, or to bins: where the URL says bin:. A server with too many connections also closes \
+            new ones.
 
             The link never comes up, so the nodes do not exchange phones and calls.
 
@@ -59,8 +60,8 @@ extension DiagnosticRule {
         "two-addresses", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
         needsAnswers: true, consequences: linkRules,
         explanation: """
-            The packets of a node come from another address than the one at which its peer looks for it. A router translates \
-            the address (NAT), the host has several, or the URL is wrong.
+            A node sends packets from one address, but its peer lists the node at another address. A router translates the \
+            address (NAT), the host has several addresses, or the URL is wrong.
 
             A server ignores packets from an address that it does not list, so the link never comes up.
 
@@ -102,8 +103,8 @@ extension DiagnosticRule {
         "failed-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
         needsAnswers: true, consequences: [.unansweredPing],
         explanation: """
-            Connections to a node fail, and nothing more is known: they get no answer, are refused, or are answered so late \
-            that the node has given up, or the PING behind them has timed out. This needs no BIN packet.
+            Connections to a node fail for an unknown reason. They get no answer, are refused, or are answered after the \
+            client has given up or its PING has timed out. The rule needs no BIN packet.
 
             The nodes do not exchange phones and calls.
 
@@ -124,7 +125,8 @@ extension DiagnosticRule {
 
             The link is not up, so the nodes do not exchange phones and calls directly.
 
-            The log of the receiver mostly says why it ignores them. Give it to the doctor, or record on that host.
+            The log of the receiver mostly says why it ignores the PINGs. Give that log to the doctor, or capture packets on \
+            the receiver.
             """
     ) { cluster in
         // The rule two-addresses explains the PINGs to the address that a node does not use.

@@ -11,7 +11,8 @@ extension DiagnosticRule {
             Nodes send each change once, so a state that changed during a partition stays different. Rows from a table differ if \
             each node has a table of its own.
 
-            Set the state again on one node, which tells the others. Otherwise compare the tables and the settings of the module.
+            Set the state again on one node, which tells the others. If the difference stays, compare the tables and the \
+            settings of the module.
             """
     ) { cluster in
         cluster.live.lists.filter { !$0.differences.isEmpty && !cluster.differsOnlyByProbes($0) && cluster.matters($0) }

@@ -9,7 +9,7 @@ extension DiagnosticRule {
             table and the socket of phones, whether a profile has values, the algorithm of a pipe, and the interval of counters.
 
             A node drops phones of a table that its script does not name. A count without a value crashes a server whose \
-            profile has values. Counters that come too seldom expire in between, so limits let too much pass.
+            profile has values. Counters that are sent too seldom expire between updates, so limits let too much pass.
 
             Compare the configurations, and restart the node that differs. Nothing shows which side is right.
             """

@@ -7,8 +7,8 @@ extension DiagnosticRule {
             linkRules + [.failedConnection, .unansweredPing, .missingLoopbackNode],
         explanation: """
             A server that runs was disabled, with clusterer_set_status or by the column state of the table clusterer. Either \
-            another node lists it as disabled, or it has disabled itself and calls all its links Down. With a table, that \
-            state outlasts a restart.
+            another node lists the server as disabled, or it has disabled itself and calls all its links Down. With a table, \
+            the disabled state outlasts a restart.
 
             The nodes do not exchange phones and calls, although the network works.
 

@@ -2,12 +2,12 @@ extension DiagnosticRule {
     static let disputedGateway: Self = Self(
         "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
-            Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. \
-            Each replicates its own, and so overrules the other.
+            Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. Each \
+            node replicates its result, and so overrules the others.
 
-            The destination goes in and out of use on all nodes, also on those that reach it.
+            The destination goes in and out of use on all nodes, even on nodes that reach it.
 
-            Let one node probe: use the same cluster_sharing_tag on all nodes. Or find out why one gets no answers.
+            Let one node probe: use the same cluster_sharing_tag on all nodes. Or find out why one node gets no answers.
             """
     ) { cluster in
         cluster.gateways.disputes.map { gateway, dispute in

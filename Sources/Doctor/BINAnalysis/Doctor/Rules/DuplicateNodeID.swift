@@ -10,8 +10,8 @@ extension DiagnosticRule {
             PINGs with that id to the same node. Or a server sends PINGs to itself, because its table has its address \
             under another id.
 
-            The other nodes answer only the server whose address they have for the id. The second one stays without \
-            links and data, and its phones and calls are unknown elsewhere.
+            The other nodes answer only the server whose address they have for the id. The second server stays without links \
+            and data, and its phones and calls are unknown elsewhere.
 
             Give each server the my_node_id that the table has for its address.
             """

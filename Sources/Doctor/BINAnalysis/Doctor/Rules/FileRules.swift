@@ -13,7 +13,7 @@ extension DiagnosticRule {
             A configuration lacks something that a feature in use needs, or two settings contradict each other. Examples are \
             a shared profile without its cluster, a misspelt sharing tag, and counters that expire before they are sent again.
 
-            The server starts all the same, and the feature works only on one node, or not at all.
+            The server still starts, and the feature works only on one node, or not at all.
 
             Correct the named setting, and restart the server.
             """
@@ -24,7 +24,7 @@ extension DiagnosticRule {
         explanation: """
             A configuration declares a sharing tag as active, so each start of that server takes the tag from its owner.
 
-            The floating address does not move with it, and the former owner can delete its running calls.
+            The floating address does not move with the tag, and the former owner can delete its running calls.
 
             Declare the tag as backup on all nodes.
             """
@@ -37,7 +37,7 @@ extension DiagnosticRule {
 
             The change in question has not reached that server, or has not left it.
 
-            Run the doctor on the server while the error recurs. It then sees the links and packets, too.
+            Run the doctor on the server while the error recurs. The doctor then sees the links and packets, too.
             """
     ) { _ in [] }
 
@@ -69,7 +69,7 @@ extension DiagnosticRule {
             The log of a server shows that a TLS connection has failed, or that a certificate cannot be loaded.
 
             If the connection is a link with bins:, the nodes do not learn of each other's phones and calls. If the log does \
-            not show that, the finding is a notice, because phones and scanners cause the same lines.
+            not show such a link, the finding is a notice, because phones and scanners cause the same lines.
 
             Compare the certificates, the CAs and the TLS versions of both sides.
             """
@@ -81,7 +81,7 @@ extension DiagnosticRule {
             The log of a server has a known error that is not one of replication, such as a failed query or a full table of \
             connections.
 
-            The finding states the effect. A server in that state can fail phones and other nodes alike.
+            A server with such an error can fail phones and other nodes alike.
 
             Follow the remedy of the finding.
             """
@@ -91,11 +91,11 @@ extension DiagnosticRule {
         "unexplained-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server has errors that the doctor does not know. The finding has their number and one example for \
-            each function. It is a warning if a line is CRITICAL.
+            each function. The finding is a warning if a line is CRITICAL.
 
-            Their effect is unknown, so the log is not called clean.
+            The effect of these errors is unknown, so the log is not called clean.
 
-            Read the lines around them, and look up the function in the bug reports of OpenSIPS.
+            Read the lines around each error, and look up the function in the bug reports of OpenSIPS.
             """
     ) { _ in [] }
 
@@ -106,7 +106,7 @@ extension DiagnosticRule {
 
             Those requests or replies have failed. The lines say nothing about the cluster, so the finding is a notice.
 
-            If they are frequent, look at the SIP of the phone or peer.
+            If these errors are frequent, look at the SIP of the phone or peer.
             """
     ) { _ in [] }
 }

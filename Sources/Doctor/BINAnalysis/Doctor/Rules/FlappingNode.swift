@@ -12,10 +12,10 @@ extension DiagnosticRule {
             A node stops answering for some seconds, again and again, and then continues. Its process did not restart. An \
             overloaded machine, the migration of a virtual machine, or slow storage can be the cause.
 
-            Each time the other nodes take it for down. Changes of phones and calls from this time are lost on the node, and \
-            its SIP users wait.
+            During each pause, the other nodes consider the node down. The node misses that period's changes of phones and \
+            calls, and its SIP users wait.
 
-            Find out why the machine stalls. Longer timeouts only hide it.
+            Find out why the machine stalls. Longer timeouts only hide the pauses.
             """
     ) { cluster in
         // The outages that each node had in the eyes of each other node.

@@ -5,11 +5,12 @@ extension DiagnosticRule {
     static let foreignChanges: Self = Self(
         "foreign-changes", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
-            A node removes or changes phones that registered elsewhere, although no phone registers there. All nodes obey, so \
-            their data stay equal, and are wrong.
+            A node removes or changes phones that registered elsewhere, although no phone registers there. All nodes apply \
+            these changes, so their data are equal but wrong.
 
-            Mostly a backup pings phones behind NAT, which answer only the address at which they registered, and removes them \
-            for not answering. They cannot be reached until they register again. An operator who removes phones by hand looks the same.
+            Usually a backup pings phones behind NAT, and removes them for not answering. Such phones answer only the address \
+            at which they registered. The removed phones cannot be reached until they register again. An operator who removes \
+            phones by hand also causes this finding.
 
             Let only the owner of a sharing tag ping: cluster_id and cluster_sharing_tag of nathelper, or pinging_mode "ownership" \
             with a tag in save().

@@ -12,10 +12,10 @@ extension DiagnosticRule {
         "foreign-dialog-socket", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential,
         traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
-            Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless both of its \
-            sockets are among its own.
+            Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless it has both sockets \
+            of the call.
 
-            Each node knows only its own calls. If it fails, no other node can end or continue them.
+            If a node fails, no other node can end or continue its calls.
 
             Give the SIP socket the same tag on every node, or let the nodes share an address.
             """

@@ -9,10 +9,10 @@ extension DiagnosticRule {
             A receiver drops or misreads packets whose layout has changed between releases. For example, 3.1 to 3.5 refuse the \
             contacts of 3.6 and later.
 
-            The receiver lacks these data. `opensips-bin compat` lists what each pair of releases understands.
+            `opensips-bin compat` lists what each pair of releases understands.
 
             Run releases that understand each other. During an upgrade, agents that heal translate contacts and calls. Without \
-            agents, `opensips-bin relay` does.
+            agents, `opensips-bin relay` translates them.
             """
     ) { cluster in
         // Agents that heal translate these, and report it if they cannot.

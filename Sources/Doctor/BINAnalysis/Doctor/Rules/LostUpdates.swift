@@ -8,12 +8,12 @@ extension DiagnosticRule {
         needsAnswers: true,
         explanation: """
             A node was cut off for a while and never got the changes of that time. Nodes send each change once, and only to \
-            nodes that they reach. When a link returns, they do not sync again.
+            nodes that they reach.
 
             All links and capabilities look healthy, but phones or calls are missing on the node, and ended ones remain.
 
-            `opensips-bin repair` shows what is safe to fix, and agents with `heal` fix it by themselves. A sync only adds \
-            phones, and brings back those that have left.
+            `opensips-bin repair` shows what is safe to fix, and agents with `heal` fix it by themselves. A sync is no remedy: \
+            it removes no phones, and revives those that have left.
             """
     ) { cluster in
         let missed = Dictionary(

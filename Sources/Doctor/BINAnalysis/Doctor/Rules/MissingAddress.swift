@@ -9,12 +9,12 @@ extension DiagnosticRule {
         "missing-address", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
         explanation: """
             A sharing tag and its floating address are on different hosts, or no host has the address. OpenSIPS does not \
-            connect the two: whatever moves the address, such as keepalived, must also activate the tag.
+            couple tag and address: whatever moves the address, such as keepalived, must also activate the tag.
 
-            The owner of the tag sends pings and probes from an address that its host lacks. They fail, so it ends live calls, \
-            and marks working gateways as failed. The node with the address does none of this work.
+            The owner of the tag sends pings and probes from an address that its host lacks. These requests fail, so the owner \
+            ends live calls, and marks working gateways as failed. The node with the address does none of this work.
 
-            Activate the tag on the node that has the address. Let keepalived do that in its notify_master script.
+            Activate the tag on the node that has the address. Let keepalived activate the tag in its notify_master script.
             """
     ) { cluster in
         let addresses = cluster.floatingAddresses
@@ -139,8 +139,8 @@ extension DiagnosticRule {
             Two hosts have the same floating address on their network. Mostly keepalived is the master on both, because a \
             firewall drops VRRP between them. A socket that is meant to be on all hosts needs the word anycast.
 
-            Each request goes to the host that a router has heard last. So requests reach a backup, and its answers and \
-            pings compete with those of the owner.
+            Each request goes to the host that a router has heard last. So requests reach a backup, whose answers and pings \
+            compete with those of the owner.
 
             Remove the address from the host that does not have the sharing tag, and let VRRP pass.
             """

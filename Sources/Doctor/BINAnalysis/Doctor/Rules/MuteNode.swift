@@ -6,13 +6,14 @@ extension DiagnosticRule {
         "mute-node", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
         needsAnswers: true, consequences: [.missingLink, .lostUpdates, .notSynced, .noSeed],
         explanation: """
-            A node takes the packets of other nodes, but sends them nothing. Every node sends data or a PING on each link \
-            within its ping_interval. Busy peers send no PINGs themselves, so they go on calling the link up.
+            A node receives the packets of other nodes, but sends them nothing. Every node sends data or a PING on each link \
+            within its ping_interval. Busy peers send no PINGs themselves, so they still report the link as up.
 
             The node was disabled with clusterer_set_status or in its table, or the server hangs. A ping_interval above 20 \
-            seconds looks the same on a node without traffic.
+            seconds also causes this finding on a node without traffic.
 
-            The node drops the changes of the others, and they do not get its own. Enable it, and then sync the contacts.
+            The node drops the changes of the others, and they do not get its changes. Enable the node, and then sync the \
+            contacts.
             """
     ) { cluster in
         let all = cluster.silentDirections.filter { cluster.hasLastingFlow($0.pair.reversed, in: $0.cluster) }

@@ -11,10 +11,11 @@ extension DiagnosticRule {
             No node is a seed, so none has complete data. A node that starts asks a node with complete data for a sync. If \
             all nodes wait, none ever answers. Only a seed calls its own data complete after a few seconds.
 
-            Nodes lack the phones and calls from before their start. Every further node that starts lacks them, too.
+            Nodes lack the phones and calls from before their start.
 
-            With the table clusterer, give the node with most data the flag "seed", and reload the table there. Otherwise a \
-            node needs a restart for that flag. It then is an empty seed, and the sync from it deletes the calls of all others.
+            With the table clusterer, give the node with most data the flag "seed", and reload the table there. Without that \
+            table, a node gets the flag only by a restart. The restarted seed is empty, and a sync from it deletes the calls \
+            of all other nodes.
             """
     ) { cluster in
         let running = cluster.ids.compactMap { cluster.nodes[$0] }.filter { !$0.capabilities.isEmpty }

@@ -15,7 +15,8 @@ extension DiagnosticRule {
             firewall rule: nodes open a connection for each direction.
 
             Neither node considers the link up, because PONGs are missing on one side and PINGs on the other. Changes of \
-            phones and calls are lost until both nodes notice. With three nodes or more, they then go through another node.
+            phones and calls are lost until both nodes notice. With three nodes or more, later changes go through another \
+            node.
 
             Let TCP pass from the first node to the BIN port of the second.
             """

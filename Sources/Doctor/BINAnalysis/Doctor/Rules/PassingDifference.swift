@@ -7,12 +7,12 @@ extension DiagnosticRule {
     package static let passingDifference: Self = Self(
         "passing-difference", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended on \
-            another server, and a server that serves keeps it until it expires. Or the probes of a gateway fail on some \
-            nodes only.
+            The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended \
+            on another server, and the server that serves the record keeps it until it expires. Or the probes of a gateway \
+            fail on some nodes only.
 
-            A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until \
-            that answers its probes.
+            A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until the gateway \
+            answers its probes.
 
             Nothing needs to be done. To remove kept records now, name a node that lacks them in 'repair --right'.
             """

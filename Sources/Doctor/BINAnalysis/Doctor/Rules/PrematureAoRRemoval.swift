@@ -8,8 +8,8 @@ extension DiagnosticRule {
         consequences: [.differentData],
         explanation: """
             A phone is called in the instant in which it registers, and disappears on all nodes. Its node sends the name of \
-            the phone and its contact in two packets. If another node looks the phone up in between, it finds a name without \
-            a contact, takes it for a leftover, and has it removed everywhere.
+            the phone and its contact in two packets. If another node looks the phone up in between, that node finds a name \
+            without a contact, considers the name a leftover, and removes it everywhere.
 
             The phone cannot be reached until it registers again.
 

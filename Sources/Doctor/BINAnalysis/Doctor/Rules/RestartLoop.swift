@@ -9,7 +9,7 @@ extension DiagnosticRule {
             Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime. Agents do not count \
             the restarts of a drained server.
 
-            Each time it loses the requests in progress, and another node sends it all data.
+            At each restart, the server loses the requests in progress, and another node sends it all data.
 
             Find the cause in its log or its core dump. A replicated packet can crash a server, too.
             """

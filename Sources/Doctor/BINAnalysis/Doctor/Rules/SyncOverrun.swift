@@ -6,11 +6,11 @@ extension DiagnosticRule {
         needsRestart: true, consequences: [.notSynced, .lostUpdates],
         explanation: """
             A sync has more packets than the new node can queue. From 4.0 on, a server closes the connection when a few \
-            hundred packets wait for its workers. The rest of the sync is lost, and the node stays without complete data.
+            hundred packets wait for its workers.
 
-            The node lacks a part of the phones or calls. It does not repeat the sync by itself.
+            The rest of the sync is lost, so the node lacks some phones or calls. The node does not repeat the sync by itself.
 
-            Let the node queue more packets. If sync_packet_size is below its default on the sender, raise it.
+            Let the node queue more packets. Raise sync_packet_size on the sender if it is below its default.
             """
     ) { cluster in
         cluster.syncs.compactMap { sync in

@@ -5,8 +5,7 @@ extension DiagnosticRule {
         "tag-active-twice", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         consequences: [.missingAddress],
         explanation: """
-            A sharing tag is active on two nodes. The message by which one node took it did not reach the other. The \
-            management interfaces of both call the tag active.
+            A sharing tag is active on two nodes. The message by which one node took it did not reach the other.
 
             Both nodes do the work of the tag: phones get two pings, and both may claim a shared address.
 

@@ -11,13 +11,14 @@ extension DiagnosticRule {
     static let lostConnections: Self = Self(
         "lost-connections", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
-            The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves them in a \
-            takeover. Among servers that are all active, each such phone has a connection with only one of them. The doctor finds \
-            this through the agents, or with --mi for each server.
+            The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves these \
+            connections in a takeover. Among servers that are all active, each such phone has a connection with only one \
+            server. The doctor finds this through the agents, or with --mi for each server.
 
             Phones that accept no connection, as behind NAT, cannot be called until they register again.
 
-            Let such phones register often, or send keepalives. Active servers must pass their calls to the server with the connection.
+            Let such phones register often, or send keepalives. Active servers must pass calls for these phones to the server \
+            with the connection.
             """
     ) { cluster in
         let owners = cluster.live.servers.filter { $0.value.tags.values.contains(true) }.keys

@@ -7,11 +7,12 @@ extension DiagnosticRule {
         explanation: """
             A server has a sharing tag, but has not registered trunks of uac_registrant that have this tag.
 
-            No other server registers them, so calls from the provider fail. Without enable_clustering, no server ever does. \
-            After a tag has moved, the server waits for its next timer, and after a failure for a whole lifetime.
+            No other server registers these trunks, so calls from the provider fail. Without enable_clustering, no server ever \
+            registers them. After a tag has moved, the server waits for its next timer, and after a failed registration for \
+            the registration's whole lifetime.
 
-            Set enable_clustering, and let failover move the tag: it registers the trunks at once. Otherwise check the \
-            credentials, and the way to the provider.
+            Set enable_clustering, and let failover move the tag: failover registers the trunks at once. If registration still \
+            fails, check the credentials and the path to the provider.
             """
     ) { cluster in
         cluster.live.examined.sorted { $0.key < $1.key }.flatMap { id, server in

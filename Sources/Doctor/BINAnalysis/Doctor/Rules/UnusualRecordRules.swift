@@ -7,7 +7,7 @@ extension DiagnosticRule {
         explanation: """
             Variables, profiles or key/values are damaged, or have an unknown type.
 
-            They are passed on unchanged, but may not survive a takeover.
+            These values are passed on unchanged, but may not survive a takeover.
 
             If a later release of OpenSIPS wrote them, upgrade opensips-bin.
             """
@@ -34,7 +34,7 @@ extension DiagnosticRule {
 
             That server loses the variable and all later ones.
 
-            Upgrade it, or store numbers.
+            Upgrade the server, or store numbers instead of Booleans.
             """
     ) { cluster in
         guard let tally = cluster.unusualRecords[.booleanVariable] else { return [] }

@@ -10,10 +10,9 @@ extension DiagnosticRule {
             .capabilityMissing, .lostUpdates,
         ],
         explanation: """
-            A node names another cluster in its packets than the nodes that it wants to reach. They do not know that cluster \
-            and ignore the node.
+            A node sends packets with a cluster id that its peers do not know, so they ignore the node.
 
-            The node stays alone: it finds only its own phones, and the others do not find them.
+            The node stays alone: it finds only its own phones, and the others do not find those phones.
 
             Give the node the cluster id of the others, for clusterer and for each module that replicates.
             """

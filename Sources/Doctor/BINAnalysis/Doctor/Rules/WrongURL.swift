@@ -9,8 +9,7 @@ extension DiagnosticRule {
             .lostUpdates, .missingLink, .differentData,
         ],
         explanation: """
-            A node has a wrong address or port for another node. It tries to connect where nothing listens, although the \
-            other node runs.
+            A node has a wrong address or port for another running node.
 
             A PONG goes to the configured address, not back to the sender of the PING. So the link never comes up on \
             either side, and the two nodes do not exchange phones and calls.
