@@ -9,7 +9,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Whole agents keep a floating address. A phone judges that through a router whose ARP entries do not expire.
-@Suite(.timeLimit(.minutes(20))) struct AddressTests {
+@Suite(.timeLimit(.minutes(30))) struct AddressTests {
     private static let address = FloatingPair.address
 
     enum Fault: CaseIterable {

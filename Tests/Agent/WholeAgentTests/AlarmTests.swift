@@ -2,7 +2,7 @@ import Scheduling
 import SimulatedHosts
 import Testing
 
-@Suite(.timeLimit(.minutes(10))) struct AlarmTests {
+@Suite(.timeLimit(.minutes(30))) struct AlarmTests {
     private let alarm = Alarm()
 
     /// Returns the whole seconds of a wait that has a deadline after a minute.

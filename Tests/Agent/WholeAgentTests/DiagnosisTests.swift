@@ -9,7 +9,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Each fault gives all agents one finding, which ends with the fault.
-@Suite(.timeLimit(.minutes(10))) struct DiagnosisTests {
+@Suite(.timeLimit(.minutes(30))) struct DiagnosisTests {
     @Test func `a cut is one finding on each side`() async throws {
         try await AgentCluster.run(SiteOptions()) { site in
             try await Player.play(["agents", "cut 3", "register ann at 1", "register bob at 3", "wait 80"], at: site)

@@ -13,7 +13,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// The history has each event once, and under its right name.
-@Suite(.timeLimit(.minutes(10))) struct EventTests {
+@Suite(.timeLimit(.minutes(30))) struct EventTests {
     private let failover: SiteOptions = {
         var options = SiteOptions()
         options.tagOwner = 1

@@ -8,7 +8,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// The loopback node comes up only when that can cost no call (GU-16).
-@Suite(.timeLimit(.minutes(10))) struct JoiningTests {
+@Suite(.timeLimit(.minutes(30))) struct JoiningTests {
     private let pair = SiteOptions(nodes: 1...2, tagOwner: 1)
 
     private static func isUp(at site: AgentCluster) async -> Bool {

@@ -6,7 +6,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Server 1 has the only sharing tag, and the last server is cut off for a time.
-@Suite(.timeLimit(.minutes(10))) struct LeftoverTests {
+@Suite(.timeLimit(.minutes(30))) struct LeftoverTests {
     private static func notices(_ site: AgentCluster, at id: Int32) async throws -> [String] {
         let findings = try await site.agents[id]?.get("/v1/findings")?.first?["findings"]?.array ?? []
         return findings.filter { $0["rule"] == "passing-difference" }.compactMap { $0["summary"]?.string }

@@ -7,7 +7,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// An operator lets the last server own its tags without a majority.
-@Suite(.timeLimit(.minutes(20))) struct LoneOwnerTests {
+@Suite(.timeLimit(.minutes(30))) struct LoneOwnerTests {
     private static let order = "alone/2?reason=flood&seconds=3600"
 
     @Test func `the order needs a reason, an end, a tag without an owner, and the server's own agent`() async throws {

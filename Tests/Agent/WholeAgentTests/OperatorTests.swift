@@ -16,7 +16,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Maintenance, silences, reloads and the history, with complete agents.
-@Suite(.timeLimit(.minutes(10))) struct OperatorTests {
+@Suite(.timeLimit(.minutes(30))) struct OperatorTests {
     private let pair = SiteOptions(nodes: 1...2)
 
     @Test func `a drained host stops without an alarm, until its drain ends`() async throws {

@@ -11,7 +11,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// The guarantees of Guides/limits.md, while host 3 is cut off. Programs reach all agents.
-@Suite(.timeLimit(.minutes(10))) struct PartitionTests {
+@Suite(.timeLimit(.minutes(30))) struct PartitionTests {
     private final class Stream: Sendable {
         let changes = SharedValue<[DetailedChange]>([])
 

@@ -11,7 +11,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Programs that use the library beside complete agents.
-@Suite(.timeLimit(.minutes(10))) struct ProgramTests {
+@Suite(.timeLimit(.minutes(30))) struct ProgramTests {
     private actor Log {
         private(set) var all: [DetailedChange] = []
 

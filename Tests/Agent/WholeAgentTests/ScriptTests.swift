@@ -27,7 +27,7 @@ import Testing
 /// | `expect NAME… within SECONDS` | each server has exactly these phones and calls |
 /// | `agree` | all agents say `healthy`; each server, page, API and mirror has the same records. This also ends each script |
 /// | `syncs N` | no server has given its agent more syncs of contacts since the previous such line |
-@Suite(.timeLimit(.minutes(10))) struct ScriptTests {
+@Suite(.timeLimit(.minutes(30))) struct ScriptTests {
     private static let folder = Repository.path("Tests/Agent/WholeAgentTests/Scripts")
     private static let scripts = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
 

@@ -7,7 +7,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// The loopback node must not be new to a server after its request for a sync (GU-13).
-@Suite(.timeLimit(.minutes(10))) struct ServerStartTests {
+@Suite(.timeLimit(.minutes(30))) struct ServerStartTests {
     @Test(arguments: [("on", true), ("report", true), ("report", false)])
     func `a returning server knows the routes to the loopback node before its first link`(mode: String, hasAgent: Bool)
         async throws

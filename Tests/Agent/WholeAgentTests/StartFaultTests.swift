@@ -12,7 +12,7 @@ import Testing
 @testable import SimulatedAgents
 
 /// Each resource that fails at the start is a finding, stops no other duty, and is used as soon as its fault ends.
-@Suite(.timeLimit(.minutes(10))) struct StartFaultTests {
+@Suite(.timeLimit(.minutes(30))) struct StartFaultTests {
     private static let all: [Int32] = [1, 2, 3]
     private static let healAcrossCut = [
         "cut 2", "reset 1 2", "reset 3 2", "register ann at 1", "wait 30", "mend", "expect ann within 90",

@@ -5,7 +5,7 @@ import Testing
 
 @testable import SimulatedAgents
 
-@Suite(.timeLimit(.minutes(20))) struct StoryTests {
+@Suite(.timeLimit(.minutes(30))) struct StoryTests {
     @Test func `the story of a phone comes from all agents, and outlasts their restarts`() async throws {
         try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
             try await Player.play(

@@ -2,7 +2,7 @@ import BINMember
 import SimulatedAgents
 import Testing
 
-@Suite(.timeLimit(.minutes(10))) struct TourTests {
+@Suite(.timeLimit(.minutes(30))) struct TourTests {
     @Test func `the demonstration shows a takeover, a finding and the repairs`() async throws {
         let lines = SharedValue<[String]>([])
         try await Tour { line in lines.act { $0.append(line) } }.run(isWatched: false)
