@@ -124,9 +124,10 @@ def grow(folder: Path, image: Path, tree: Path) -> list[str]:
     site.servers = former
     for host in (*former, site.witness):
         host.run(f"{setup.replace('1,2,4', '1,2')} --yes")
-    for host in former:
+    for host in sorted(former, key=lambda host: host is owner):
         host.run(f"sqlite3 {DATABASE} 'DELETE FROM clusterer WHERE node_id = 4'")
-    site.first.run(block("operate.md", "add-node --reload") + "opensips-bin failover resume 4 --force")
+        ask(host, "clusterer_reload" if "clusterer_reload" in ask(host, "which") else "clusterer:reload")
+    site.first.run("opensips-bin agent add-node; opensips-bin failover resume 4 --force")
     site.await_health()
     return joined + traffic.losses(former) + ["the address has moved"] * (site.owner() != owner)
 

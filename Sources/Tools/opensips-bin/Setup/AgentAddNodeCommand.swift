@@ -30,9 +30,7 @@ struct AgentAddNodeCommand: AsyncParsableCommand {
     var rowsAdded = false
 
     @Flag(
-        help:
-            "Reload and repair all servers although they have the node, as after adding or deleting the row of a server."
-    )
+        help: "Reload and repair all servers although they have the node, as after adding the row of a server.")
     var reload = false
 
     func run() async throws {
