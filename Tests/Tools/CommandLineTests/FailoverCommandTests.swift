@@ -104,10 +104,14 @@ private actor Holder: TagHolder {
                 """.utf8))
         let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
         let holder = Holder()
-        let planned = PlanCommands(plan: plan, node: 1, printer: EventPrinter(isJSON: true), workFiles: file.path)
-        await planned.end(plan.tags[0], fence: 0)
+        let planned = PlanCommands(
+            plan: plan, node: 1, printer: EventPrinter(isJSON: true), workFiles: file.path + ".begun")
+        let fresh = PlanCommands(
+            plan: plan, node: 1, printer: EventPrinter(isJSON: true), workFiles: file.path + ".fresh")
+        await fresh.noteStart(hasRunBefore: false)
+        await fresh.end(plan.tags[0], fence: 0)
         #expect(lines().isEmpty, "this host has never had the tag")
-        await planned.noteBeginning(of: plan.tags[0])
+        await planned.noteStart(hasRunBefore: true)
         let commands = TagCommands(planned, events: events, holder: holder)
         let running = Task { await commands.run() }
         #expect(

@@ -27,7 +27,7 @@ struct FailoverDuty: Sendable {
         let service = pausable
         agent.failover.act { $0.status.tags = plan.tags }
         for tag in plan.tags { await gossip.setCandidate(false, for: tag.name) }
-        try await service.announce(plan, in: gossip, context.output)
+        try await service.begin(plan, at: AgentService.planName, in: gossip, context.output)
         @Sendable func publish(_ node: FailoverNode?) {
             var site = FailoverSite([.init(plan.cluster, gossip, node)], metrics: context.metrics)
             site.plannedWork = {

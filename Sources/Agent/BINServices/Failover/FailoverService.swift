@@ -9,6 +9,7 @@ package import BINWeb
 import BINWire
 import LibC
 package import Logging
+import Scheduling
 package import ServiceLifecycle
 
 /// The settings of a failover node or a witness, from which its part is assembled.
@@ -59,7 +60,7 @@ package struct FailoverService: Sendable {
             let (plan, path) = (try FailoverPlan(file), file.path)
             let own = try plan.node(node)
             let member = try GossipNode(gossip(plan, own))
-            try await announce(plan, in: member, output)
+            try await begin(plan, at: path, in: member, output)
             part.services.append(listening(member))
             if let action = reload(member) { part.reloads.append(action) }
             let server = isWitness ? nil : own.server
@@ -74,8 +75,13 @@ package struct FailoverService: Sendable {
         return part
     }
 
-    /// Tells the other nodes of a plan, and the operator of its weaknesses.
-    package func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
+    /// Tells the other nodes of a plan, and the operator of its weaknesses. Call this before the gossip runs.
+    package func begin(_ plan: FailoverPlan, at path: String, in gossip: GossipNode, _ output: any EventOutput)
+        async throws
+    {
+        let own = try plan.node(node)
+        let hasVotes = await BlockingWork.run { [file = memoryFile(plan, own)] _ in file.map { WholeFile($0).exists } }
+        await commands(of: plan, at: path, own, output).noteStart(hasRunBefore: hasVotes == true)
         try await gossip.set(FailoverSite.planKey, to: Array(plan.summary.utf8.prefix(2000)))
         try await gossip.set(CommonSettings.key, to: CommonSettings(plan.commonSettings(of: node)).value)
         if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }

@@ -29,6 +29,13 @@ package struct PlanCommands: Sendable {
         plan.tags.filter { $0.preference.contains(node) }.reduce(into: [:]) { $0[$1.name] = $1.address }
     }
 
+    /// Call this before the node votes.
+    /// - Parameter hasRunBefore: whether an earlier process has left its votes.
+    func noteStart(hasRunBefore: Bool) async {
+        let names = plan.tags.filter { $0.ended != nil && $0.preference.contains(node) }.map(\.name)
+        if !names.isEmpty { await begun.open(with: hasRunBefore ? names : []) }
+    }
+
     /// Call this when the server has a tag, before its work begins.
     func noteBeginning(of tag: FailoverPlan.Tag) async {
         if tag.ended != nil { await begun.set(tag.name, hasBegun: true) }
