@@ -27,8 +27,11 @@ extension GossipNode {
         return situation
     }
 
+    /// A retired node keeps its former plan, but it has left, and is no voter.
     func hasOnePlan(apartFrom node: Int32) -> Bool {
-        Set(members.filter { $0.node != node }.compactMap { $0.value(FailoverSite.planKey) }).count < 2
+        let voters = Set(tagFlags.flatMap(\.electors))
+        let others = members.filter { $0.node != node && ($0.status != .left || voters.contains($0.node)) }
+        return Set(others.compactMap { $0.value(FailoverSite.planKey) }).count < 2
     }
 
     /// Waits briefly until a waiver follows the beginning or the end of a drain. Either host may be off next.
