@@ -103,6 +103,8 @@ def grow(folder: Path, image: Path, tree: Path) -> list[str]:
     """Adds a third server to the pair, and retires it again."""
     site = start_pair(folder, image, tree)
     owner, traffic, former = site.owner(), Traffic(FLOATING), list(site.servers)
+    # A server of 4.0 loses only a sync with many calls.
+    time.sleep(40)
     site.install(site.new)
     site.new.write("/root/rows", site.first.run(f"sqlite3 {DATABASE} '.dump --data-only clusterer'"))
     site.new.run(f"sqlite3 {DATABASE} </root/rows")
@@ -116,6 +118,7 @@ def grow(folder: Path, image: Path, tree: Path) -> list[str]:
     site.new.run(f"cd /root; {setup} --key-file gossip.keys --yes")
     for host in (*former, site.witness):
         host.run(f"{setup} --yes")
+    site.new.run("opensips-bin agent add-node")
     site.await_health()
     joined = traffic.losses(site.servers)
 
@@ -129,6 +132,12 @@ def grow(folder: Path, image: Path, tree: Path) -> list[str]:
         ask(host, "clusterer_reload" if "clusterer_reload" in ask(host, "which") else "clusterer:reload")
     site.first.run("opensips-bin agent add-node; opensips-bin failover resume 4 --force")
     site.await_health()
+    # The former voter must not keep the owner from serving beside a drained backup.
+    backup = former[2 - owner.node]
+    backup.run("opensips-bin failover drain --reason test")
+    for host in (site.witness, backup):
+        host.run("systemctl stop opensips-bin")
+    time.sleep(5)
     return joined + traffic.losses(former) + ["the address has moved"] * (site.owner() != owner)
 
 
