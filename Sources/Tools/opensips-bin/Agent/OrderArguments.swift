@@ -8,10 +8,10 @@ import BINServices
 import Phrases
 
 /// A duration such as `90`, `30m` or `1h30m`.
-struct TimeSpan: ExpressibleByArgument {
+struct TimeSpan: ExpressibleByArgument, CustomStringConvertible {
     let seconds: Int64
 
-    var defaultValueDescription: String { "\(seconds)" }
+    var description: String { "\(seconds)" }
 
     init(seconds: Int64) { self.seconds = seconds }
 

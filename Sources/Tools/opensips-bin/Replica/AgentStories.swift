@@ -8,7 +8,7 @@ import Phrases
 /// The stories that all agents tell of one user or call, joined into one.
 struct AgentStories {
     private let stories: [JSONValue]
-    /// The servers whose agents have not answered, as phrases after "not checked".
+    /// The servers whose agents have not answered, or have no current copy, as phrases after "not checked".
     let omissions: [String]
 
     /// The seconds by which two agents may differ about one packet.
@@ -16,7 +16,10 @@ struct AgentStories {
 
     init(_ answer: JSONValue) {
         stories = (answer["stories"]?.array ?? []).sorted { $0["node"]?.int32 ?? 0 < $1["node"]?.int32 ?? 0 }
-        omissions = (answer["notChecked"]?.array ?? []).compactMap(\.string)
+        let unknown = stories.filter { $0["holds"]?.array == nil }.compactMap { $0["node"]?.int32 }
+        omissions =
+            (answer["notChecked"]?.array ?? []).compactMap(\.string)
+            + unknown.map { "the records of node \($0), because its agent has no current copy" }
     }
 
     private static func time(of object: JSONValue, _ name: String = "time") -> CaptureTime {
