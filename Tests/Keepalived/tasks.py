@@ -70,7 +70,7 @@ class Site:
 
     def await_health(self) -> None:
         for host in self.servers:
-            host.run("opensips-bin status --wait 80 && opensips-bin doctor")
+            host.run("opensips-bin status --wait --timeout 80 && opensips-bin doctor")
 
     def owner(self) -> Host:
         return next(host for host in self.servers if host.has(FLOATING))

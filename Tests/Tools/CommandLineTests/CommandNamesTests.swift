@@ -44,7 +44,7 @@ private struct CommandDefinition: Decodable {
     private let silent = [
         "console", "convert", "record", "replay", "send lines", "send contact", "send profile", "send pipe",
         "failover move", "failover drain", "failover resume", "failover fence", "agent fence", "agent resume",
-        "agent forget", "agent setup", "agent validate", "agent reload", "agent notify", "agent report",
+        "agent forget", "agent validate", "agent reload", "agent notify", "agent report",
         "failover pause", "failover alone", "agent unlink", "agent add-node", "silence",
     ]
 

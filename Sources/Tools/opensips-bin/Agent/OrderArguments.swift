@@ -8,12 +8,8 @@ import BINServices
 import Phrases
 
 /// A duration such as `90`, `30m` or `1h30m`.
-struct TimeSpan: ExpressibleByArgument, CustomStringConvertible {
+struct TimeSpan: ExpressibleByArgument {
     let seconds: Int64
-
-    var description: String { "\(seconds)" }
-
-    init(seconds: Int64) { self.seconds = seconds }
 
     init?(argument: String) {
         guard let nanoseconds = Moment.duration(argument[...]), nanoseconds >= 1_000_000_000 else { return nil }

@@ -15,7 +15,7 @@ struct StatusCommand: AsyncParsableCommand {
         abstract: "Start here: say whether the whole cluster is healthy, on one screen.",
         discussion: """
             opensips-bin status
-            opensips-bin status --wait 5m
+            opensips-bin status --wait --timeout 300
 
             Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, the \
             owners and voters of the tags that the agents move, planned work, whether each backup could take over, what that would lose, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
@@ -32,14 +32,20 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.")
     var json = false
 
-    @Option(
-        defaultAsFlag: TimeSpan(seconds: 120),
-        help: "First wait until the cluster is healthy, but at most this long, such as 90 or 5m.")
-    var wait: TimeSpan?
+    @Flag(help: "First wait until the cluster is healthy, at most --timeout seconds.")
+    var wait = false
+
+    @Option(help: "The seconds for which --wait waits (default: 120).")
+    var timeout: Int?
+
+    func validate() throws {
+        guard timeout ?? 1 > 0 else { throw ValidationError("--timeout must be a number of seconds above 0") }
+        guard wait || timeout == nil else { throw ValidationError("--timeout needs --wait") }
+    }
 
     /// An agent that does not answer may be starting.
     private func awaitedState() async throws -> AgentState {
-        let deadline = ContinuousClock.now + .seconds(wait?.seconds ?? 0)
+        let deadline = ContinuousClock.now + .seconds(wait ? timeout ?? 120 : 0)
         while .now < deadline {
             if let state = try? await AgentState(from: agent.client(isQuiet: true).call), state.overall == .healthy {
                 return state
