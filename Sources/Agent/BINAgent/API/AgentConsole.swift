@@ -92,7 +92,7 @@ struct AgentConsole: ConsoleModel {
 
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
         guard let own = agent.localServer else { throw ConsoleProblem(.serviceUnavailable, agent.absence) }
-        return try await own.story(of: subject)
+        return try await own.story(of: subject).story
     }
 
     func repairs(of subject: Timeline.Subject) async throws -> [JSONValue]? {

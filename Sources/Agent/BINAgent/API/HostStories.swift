@@ -58,8 +58,7 @@ struct HostStories: Sendable {
 
     /// Returns the story on one host, with as many of the latest events as fit into a message between agents.
     func story(on own: LocalServer) async throws -> JSONValue {
-        let story = try await own.story(of: subject)
-        let held = try await own.records(of: subject)
+        let (story, held) = try await own.story(of: subject)
         let repairs = try await own.healing?.repairs(of: subject, limit: 20) ?? []
         var room = AgentMessage.sizeLimit / 2
         var latest: [JSONValue] = []

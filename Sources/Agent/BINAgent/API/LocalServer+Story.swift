@@ -9,25 +9,28 @@ import BINServices
 import ManagementProtocol
 
 extension LocalServer {
-    func story(of subject: Timeline.Subject) async throws -> ClusterStory {
+    typealias HeldRecords = (contacts: [Contact], dialogs: [Dialog])
+
+    /// Returns the story, and the present records that have confirmed its effects.
+    func story(of subject: Timeline.Subject) async throws -> (story: ClusterStory, held: HeldRecords?) {
         var story = try await console.story(of: subject)
         story.nameAgent(at: Set(logs.members.rows.values.map(\.node)))
         let repair = try await healing?.repairs(of: subject, limit: 200).last { $0["written"] == .bool(true) }
         let repairedAt = repair?["time"].flatMap { CaptureTime(seconds: $0.text) }
-        story.keepEffects(
-            confirmedBy: ServerHoldings(of: node, records: try await records(of: subject), repairedAt: repairedAt))
-        return story
+        let held = try await records(of: subject)
+        story.keepEffects(confirmedBy: ServerHoldings(of: node, records: held, repairedAt: repairedAt))
+        return (story, held)
     }
 
     /// Returns what the server has of a user or call; nil if the agent's copy is in doubt.
-    func records(of subject: Timeline.Subject) async throws -> (contacts: [Contact], dialogs: [Dialog])? {
+    private func records(of subject: Timeline.Subject) async throws -> HeldRecords? {
         let limit = RecordSearch.limits.upperBound
         let searches =
             switch subject {
             case .user(let name): [RecordSearch(.contact, text: name, isUser: true, limit: limit)]
             case .call(let id): LiveCopies.kinds.map { RecordSearch($0, text: id, limit: limit) }
             }
-        var held: (contacts: [Contact], dialogs: [Dialog]) = ([], [])
+        var held: HeldRecords = ([], [])
         for question in searches {
             let found = try await search(question)
             guard found.isComplete, let records = ClusterData.Node(node, found) else { return nil }
