@@ -4,7 +4,7 @@ package import BINCapture
 package struct EarlierPackets: Sendable {
     /// The packets, in the form of ``ForgottenPackets/bytes``.
     package let bytes: [UInt8]
-    /// The time of the first one; nil if there is none.
+    /// The time of the oldest packet; nil if there are no packets.
     package let start: CaptureTime?
 
     /// The maximum size of the file in bytes.

@@ -9,8 +9,8 @@ struct FailoverFenceCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover fence --plan failover.yaml --id 1
 
-            Use it as the stop command of the service, for example as ExecStopPost= of a systemd unit. It runs the command \
-            'ended' of each tag that this host has had at once, whatever else fails. It takes all options of 'failover run'. Under systemd, it uses \
+            Use it as the stop command of the service, for example as ExecStopPost= of a systemd unit. It first runs the command \
+            'ended' of each tag that this host has had, even if a later step fails. It takes all options of 'failover run'. Under systemd, it uses \
             the plan as it was at the start of the process.
 
             Exit status: 0 no tag is active on the server, or the server is not running; 1 the server did not confirm it; 2 wrong \

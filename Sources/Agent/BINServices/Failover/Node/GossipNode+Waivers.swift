@@ -27,7 +27,7 @@ extension GossipNode {
         return situation
     }
 
-    /// A retired node keeps its former plan, but it has left, and is no voter.
+    /// Returns whether the other nodes have the same plan. The outdated plan of a retired node does not count.
     func hasOnePlan(apartFrom node: Int32) -> Bool {
         let voters = Set(tagFlags.flatMap(\.electors))
         let others = members.filter { $0.node != node && ($0.status != .left || voters.contains($0.node)) }

@@ -16,7 +16,7 @@ struct StallWatch: Sendable {
     /// Returns whether a stall can have cost the lease that has just run out.
     func hasJustStalled(at now: Instant) -> Bool { hasStalled(within: lease / 2, of: now) }
 
-    /// Returns whether the process is likely to stand still again, so that it is no better owner than one that does.
+    /// Returns whether this process has stalled recently. It would then be no better than an owner that stalls.
     func isUnsteady(at now: Instant) -> Bool { hasStalled(within: lease * 150, of: now) }
 
     private func hasStalled(within period: Duration, of now: Instant) -> Bool {
