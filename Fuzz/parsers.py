@@ -53,7 +53,7 @@ PARSERS = {
     "SIP URIs": "SIPSyntax SIPURI",
     "store readers": """BINStore/*Store+Search BINStore/*Store+Counters BINStore/*LocationRow BINStore/*DialogRow
         BINStore/*StoredJSON BINStore/*RedisValue BINStore/*+Stored""",
-    "the C interface for packets": "Bindings/PacketDecoder Bindings/Exports+Tasks Bindings/Batch Bindings/Pointers",
+    "the C interface for packets": "Bindings/PacketDecoder Bindings/Exports+Tasks Bindings/OpenBatch Bindings/Pointers",
     "the doctor on a capture": "BINAnalysis/Doctor/ClusterObserver BINAnalysis/CaptureNodes BINAnalysis/Timeline",
 }
 

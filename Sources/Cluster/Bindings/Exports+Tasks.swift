@@ -27,7 +27,7 @@ import BINWire
 ) -> UnsafePointer<CChar>? {
     length?.pointee = 0
     guard let task = object(task, as: TaskHandle.self),
-        let value = task.current.value(at: string(path) ?? "", of: Int(record)), value != .null
+        let value = task.current.value(at: copy(path) ?? [], of: Int(record)), value != .null
     else { return nil }
     return task.lend(value.bytes ?? Array(value.text.utf8), length: length)
 }
@@ -35,7 +35,7 @@ import BINWire
 @_cdecl("osbin_integer") public func integer(
     _ task: UnsafeMutableRawPointer?, _ record: Int32, _ path: UnsafePointer<CChar>?, _ fallback: Int64
 ) -> Int64 {
-    switch object(task, as: TaskHandle.self)?.current.value(at: string(path) ?? "", of: Int(record)) {
+    switch object(task, as: TaskHandle.self)?.current.value(at: copy(path) ?? [], of: Int(record)) {
     case .bool(let flag): flag ? 1 : 0
     case .array(let list): Int64(list.count)
     case let value: value?.bits64 ?? fallback

@@ -42,7 +42,7 @@ func required<Value>(_ value: Value?, _ name: String) throws(Failure) -> Value {
 final class TaskHandle {
     let job: Job
     private(set) var message = ""
-    var current = OpenBatch(Batch([]))
+    var current = OpenBatch()
     private var lent: [UnsafeMutablePointer<UInt8>] = []
 
     init(_ job: Job) { self.job = job }
@@ -51,7 +51,7 @@ final class TaskHandle {
 
     func next(timeout: Int32) -> Int32 {
         takeBack()
-        (current, message) = (OpenBatch(Batch([])), "")
+        (current, message) = (OpenBatch(), "")
         do {
             guard let batch = try job.next(timeout: timeout) else { return 0 }
             current = OpenBatch(batch)

@@ -140,6 +140,8 @@ package final class OutputBuffer {
         body(RawSpan(_unsafeStart: base, byteCount: count).extracting(range))
     }
 
+    package var bytes: [UInt8] { Array(UnsafeBufferPointer(start: base, count: count)) }
+
     package var string: String { String(decoding: UnsafeBufferPointer(start: base, count: count), as: UTF8.self) }
 
     @inline(__always)

@@ -1,14 +1,15 @@
 /// Follows the strings and brackets of JSON byte by byte, so that a reader finds the end of a value. It checks no syntax.
+@usableFromInline
 package struct JSONNesting: Sendable {
     /// The number of open arrays and objects.
-    package private(set) var depth = 0
-    package private(set) var isInString = false
-    private var isEscaped = false
+    @usableFromInline package var depth = 0
+    @usableFromInline package var isInString = false
+    @usableFromInline var isEscaped = false
 
     package init() {}
 
     /// Takes the next byte. Returns whether it belongs to a string, including its quotes.
-    @discardableResult
+    @inlinable @discardableResult
     package mutating func take(_ byte: UInt8) -> Bool {
         switch byte {
         case _ where isEscaped: isEscaped = false

@@ -39,6 +39,25 @@ extension FuzzProperty {
         return all
     }
 
+    /// Requires that each path gives the part of a parsed record that it names, and that nothing follows the last one.
+    private static func checkMembers(
+        of value: JSONValue, at path: String, _ task: UnsafeMutableRawPointer, _ record: Int32
+    ) throws(Violation) {
+        var length = 0
+        let start = Bindings.text(task, record, path, &length)
+        let found = start.map { Array(UnsafeRawBufferPointer(start: $0, count: length)) }
+        let expected = value == .null ? nil : value.bytes ?? Array(value.text.utf8)
+        try require(found == expected, "the path '\(path)' gives another value than the record has")
+        var parts = (value.array ?? []).enumerated().map { (name: "\($0)", value: $1) }
+        if case .object(let members) = value { parts = members }
+        let beyond = value.array.map { "\($0.count)" } ?? "no such member"
+        try require(Bindings.text(task, record, "\(path).\(beyond)", nil) == nil, "'\(path)' has a further part")
+        // A path cannot have an empty name, or one with a dot or a zero byte.
+        for part in parts where !part.name.isEmpty && !part.name.utf8.contains(where: { ".\0".utf8.contains($0) }) {
+            try checkMembers(of: part.value, at: "\(path).\(part.name)", task, record)
+        }
+    }
+
     /// Returns the records of a task, and frees it. Also asks for the member at `path` of each.
     private static func records(of task: UnsafeMutableRawPointer, path: [CChar] = [0]) throws(Violation) -> [JSONValue]
     {
@@ -57,6 +76,7 @@ extension FuzzProperty {
                 guard let record = try? JSONParser.parse(bytes), start?[length] == 0 else {
                     throw Violation("record \(index) is not JSON with a zero at its end")
                 }
+                try checkMembers(of: record, at: "", task, index)
                 all.append(record)
             }
             try require(Bindings.text(task, count, "", nil) == nil, "there is a record after the last one")
