@@ -85,13 +85,31 @@ def call(name: str, *arguments: Any) -> Any:
     return getattr(library, f"osbin_{name}")(*converted)
 
 
-def as_json(value: Any) -> str:
-    """Returns JSON in which bytes and paths have the form that the library reads."""
+def _plain(value: Any) -> Any:
+    return {"hex": value.hex()} if isinstance(value, (bytes, bytearray)) else os.fspath(value)
 
-    def plain(other: Any) -> Any:
-        return {"hex": other.hex()} if isinstance(other, (bytes, bytearray)) else os.fspath(other)
 
-    return json.dumps(value, default=plain, allow_nan=False)
+#: Returns JSON in which bytes and paths have the form that the library reads.
+as_json = json.JSONEncoder(default=_plain, allow_nan=False, separators=(",", ":")).encode
+
+
+def _next_batch(task: int | None, milliseconds: int) -> bytes | None:
+    """Returns the next batch, which is empty if none came in time; None at the end."""
+    code = library.osbin_next(task, milliseconds)
+    if code in (0, _AGAIN):
+        return b"" if code else None
+    lines: bytes = library.osbin_lines(task, None)
+    if code < 0:
+        raise BY_CODE.get(code, Error)(**json.loads(lines))
+    return lines
+
+
+def only_record(task: int) -> Any:
+    """Returns the record of a task that is done at once, and frees the task. This is faster than a `Task`."""
+    try:
+        return json.loads((_next_batch(task, 0) or b"").decode())
+    finally:
+        library.osbin_free(task)
 
 
 class Owner:
@@ -123,20 +141,10 @@ class Task(Owner):
             self._free(handle)
         self.owner = None
 
-    def _next(self, milliseconds: int) -> bytes | None:
-        """Returns the next batch, which is empty if none came in time; None at the end."""
-        code = library.osbin_next(self._handle, milliseconds)
-        if code in (0, _AGAIN):
-            return b"" if code else None
-        lines: bytes = library.osbin_lines(self._handle, None)
-        if code < 0:
-            raise BY_CODE.get(code, Error)(**json.loads(lines))
-        return lines
-
     def batches(self) -> Iterator[bytes]:
         try:
             # Python runs its signal handlers only between calls, and a signal may go to another thread.
-            while (lines := self._next(100)) is not None:
+            while (lines := _next_batch(self._handle, 100)) is not None:
                 if lines:
                     yield lines
         finally:
@@ -152,7 +160,7 @@ class Task(Owner):
         while not self._waiting:
             left = 0.1 if end is None else min(max(end - time.monotonic(), 0), 0.1)
             try:
-                lines = self._next(math.ceil(left * 1000)) if self._handle else None
+                lines = _next_batch(self._handle, math.ceil(left * 1000)) if self._handle else None
             except Error:
                 self.close()
                 raise
@@ -180,7 +188,7 @@ class Task(Owner):
         import asyncio  # Importing it takes longer than loading the library.
 
         while not self._waiting:
-            lines = self._next(0)
+            lines = _next_batch(self._handle, 0)
             if lines is None:
                 raise StopAsyncIteration
             self._waiting.extend(parse(lines))

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any, Union
 
-from ._library import Owner, Task, as_json, call, library, parse
+from ._library import Owner, Task, as_json, library, only_record, parse
 from .errors import CaptureWarning, DecodeError, InvalidError
 
 Path = Union[str, "os.PathLike[str]"]
@@ -44,8 +44,11 @@ class Packet:
 
     @classmethod
     def _read(cls, record: dict[str, Any]) -> Packet:
-        packet = cls(**{name: value for name, value in record.items() if name in _NAMES})
-        packet.packets = [cls._read(inner) for inner in record.get("packets", ())]
+        for name in record.keys() - _NAMES:
+            del record[name]
+        packet = cls(**record)
+        if packet.packets:
+            packet.packets = [cls._read(inner) for inner in record["packets"]]
         return packet
 
 
@@ -57,7 +60,9 @@ class Decoder(Owner):
 
     def __init__(self, *, release: str | None = None, framing: str | None = None) -> None:
         self._free = library.osbin_decoder_free
-        self._handle = call("decoder_new", as_json({"release": release, "framing": framing}))
+        is_default = release is None and framing is None
+        options = None if is_default else as_json({"release": release, "framing": framing}).encode()
+        self._handle = library.osbin_decoder_new(options)
 
     def __del__(self) -> None:
         if self._handle:
@@ -66,8 +71,7 @@ class Decoder(Owner):
     def decode(self, data: bytes) -> Packet:
         """Returns one whole packet, or raises DecodeError."""
         data = bytes(memoryview(data))
-        [record] = Task("decode", self._handle, data, len(data))
-        return Packet._read(record)
+        return Packet._read(only_record(library.osbin_decode(self._handle, data, len(data))))
 
     def feed(self, data: bytes) -> list[Packet]:
         """Returns the packets that the next bytes of a connection complete. After a DecodeError, close it."""
@@ -91,7 +95,7 @@ def encode(packet: Packet | Mapping[str, Any]) -> bytes:
     if isinstance(packet, Packet):
         names = ("capability", "type", "version", "layout", "framing", "fields", "routing", "error")
         packet = {name: getattr(packet, name) for name in names}
-    [record] = Task("encode", as_json(dict(packet)))
+    record = only_record(library.osbin_encode(as_json(dict(packet)).encode()))
     return bytes.fromhex(record["packet"]["hex"])
 
 
