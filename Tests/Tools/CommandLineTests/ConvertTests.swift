@@ -59,6 +59,31 @@ import Testing
         #expect(process.isRunning)
     }
 
+    @Test(.timeLimit(.minutes(5))) func `after a read error, the target has the packets so far`() async throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: file) }
+        var ends: [CInt] = [0, 0]
+        try #require(socketpair(AF_UNIX, CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0)
+        let (own, input) = (
+            FileHandle(fileDescriptor: ends[0]), FileHandle(fileDescriptor: ends[1], closeOnDealloc: true)
+        )
+        let line =
+            #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#
+        try own.write(contentsOf: Data((line + "\n" + line + "\n" + line.prefix(30)).utf8))
+        // Closing a socket with unread bytes makes the other end fail after its last byte.
+        try input.write(contentsOf: Data([0]))
+        try own.close()
+        let process = Process()
+        process.executableURL = URL(fileURLWithPath: Tool.path)
+        process.arguments = ["convert", "--raw", file.path, "-"]
+        process.standardInput = input
+        process.standardError = FileHandle.nullDevice
+        try process.run()
+        while process.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+        #expect(process.terminationStatus == 1)
+        #expect(try Data(contentsOf: file).count == 2 * 46)
+    }
+
     @Test func `a packet can be written by hand`() async throws {
         let line =
             #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#

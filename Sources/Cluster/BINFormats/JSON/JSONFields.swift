@@ -55,8 +55,17 @@ package struct JSONFields: FieldSource {
 
     /// Returns the value of a field, and notes what to say if it does not fit.
     func value(_ name: String, _ expected: StaticString) -> JSONValue? {
-        let value = object[name]
-        composer.latestField = (name, value, expected)
+        var value: JSONValue?
+        if case .object(let members) = object {
+            // Members usually have the order of the fields.
+            let next = composer.latestMember + 1
+            let isNext = next < members.count && members[next].name.hasBytes(of: name)
+            if let index = isNext ? next : members.position(of: name) {
+                composer.latestMember = index
+                value = members[index].value
+            }
+        }
+        if composer.notesFields { composer.latestField = (name, value, expected) }
         return value
     }
 

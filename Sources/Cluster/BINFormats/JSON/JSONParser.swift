@@ -47,9 +47,12 @@ package enum JSONParser {
     {
         scanner.skipBlanks()
         guard depth <= depthLimit else { throw error("arrays and objects are nested too deeply", scanner) }
-        if scanner.take(UInt8(ascii: "{")) { return .object(try members(&scanner, depth: depth + 1, isStrict)) }
-        if scanner.take(UInt8(ascii: "[")) { return .array(try elements(&scanner, depth: depth + 1, isStrict)) }
-        if scanner.next == UInt8(ascii: "\"") { return .string(try string(&scanner)) }
+        switch scanner.next {
+        case UInt8(ascii: "\""): return .string(try string(&scanner))
+        case UInt8(ascii: "{"): return .object(try members(&scanner, depth: depth + 1, isStrict))
+        case UInt8(ascii: "["): return .array(try elements(&scanner, depth: depth + 1, isStrict))
+        default: break
+        }
         let start = scanner.position
         let word = scanner.word()
         if isNumber(word) { return .number(String(ascii: word)) }
@@ -74,6 +77,9 @@ package enum JSONParser {
         var members: [(name: String, value: JSONValue)] = []
         // Only large objects pay for a set. Without it, their time would grow with the square of their size.
         var laterNames: Set<[UInt8]> = []
+        // The union of the marks of all names so far. A name with a new mark needs no search.
+        var marks: UInt64 = 0
+        _ = scanner.take(UInt8(ascii: "{"))
         scanner.skipBlanks()
         if scanner.take(UInt8(ascii: "}")) { return members }
         members.reserveCapacity(4)
@@ -81,14 +87,19 @@ package enum JSONParser {
             scanner.skipBlanks()
             guard scanner.next != UInt8(ascii: "}") else { throw error("a comma stands before '}'", scanner) }
             let name = try string(&scanner)
+            let mark = name.withBytes { Self.mark(of: $0) }
+            let mayBeKnown = marks & mark != 0
+            marks |= mark
             if isStrict,
-                members.position(of: name, among: 32) != nil
+                (mayBeKnown && members.position(of: name, among: 32) != nil)
                     || (members.count >= 32 && !laterNames.insert(Array(name.utf8)).inserted)
             {
                 throw error("the object has two members named '\(name)'", scanner)
             }
             scanner.skipBlanks()
             guard scanner.take(UInt8(ascii: ":")) else { throw error("expected ':'", scanner) }
+            // An object that is not small usually has all fields of a packet.
+            if members.count == 4 { members.reserveCapacity(22) }
             members.append((name, try value(&scanner, depth: depth, isStrict)))
             scanner.skipBlanks()
         } while scanner.take(UInt8(ascii: ","))
@@ -96,10 +107,18 @@ package enum JSONParser {
         return members
     }
 
+    /// Returns one bit, which is the same for equal names.
+    private static func mark(of name: RawSpan) -> UInt64 {
+        guard name.byteCount > 0 else { return 1 }
+        let (first, last) = (name.uint8(uncheckedAt: 0), name.uint8(uncheckedAt: name.byteCount - 1))
+        return 1 &<< (Int(first) &* 5 &+ Int(last) &* 11 &+ name.byteCount)
+    }
+
     private static func elements(_ scanner: inout JSONScanner, depth: Int, _ isStrict: Bool) throws(JSONError)
         -> [JSONValue]
     {
         var elements: [JSONValue] = []
+        _ = scanner.take(UInt8(ascii: "["))
         scanner.skipBlanks()
         if scanner.take(UInt8(ascii: "]")) { return elements }
         repeat {
@@ -113,6 +132,7 @@ package enum JSONParser {
     /// Returns whether `text` is a JSON number, which has no leading zeros.
     private static func isNumber(_ text: RawSpan) -> Bool {
         var position = 0
+        @inline(__always)
         func take(_ first: Unicode.Scalar, or second: Unicode.Scalar) -> Bool {
             guard position < text.byteCount else { return false }
             let byte = text.uint8(uncheckedAt: position)
@@ -120,6 +140,7 @@ package enum JSONParser {
             position += 1
             return true
         }
+        @inline(__always)
         func takeDigits() -> Bool {
             let start = position
             while position < text.byteCount, text.uint8(uncheckedAt: position) &- UInt8(ascii: "0") <= 9 {

@@ -108,8 +108,9 @@ extension [(name: String, value: JSONValue)] {
     /// Returns the index of the first member with a name, among at most `limit`.
     func position(of name: String, among limit: Int = .max) -> Int? {
         let length = name.utf8.count
-        for index in 0..<Swift.min(count, limit) where self[index].name.utf8.count == length {
-            if self[index].name.hasBytes(of: name) { return index }
+        let members = span.extracting(first: limit)
+        for index in members.indices where members[index].name.utf8.count == length {
+            if members[index].name.hasBytes(of: name) { return index }
         }
         return nil
     }

@@ -22,6 +22,10 @@ package final class PacketComposer {
     private var writer = PacketWriter()
     /// The field that was looked up last, with the kind of value that it takes. Only one access is in progress at a time.
     @exclusivity(unchecked) var latestField: (name: String, value: JSONValue?, expected: StaticString)?
+    /// Whether ``latestField`` is kept. That is slow, so it is done only when a failed packet is composed again.
+    @exclusivity(unchecked) private(set) var notesFields = false
+    /// The position of the latest field in its object.
+    @exclusivity(unchecked) var latestMember = 0
 
     package init(_ catalogue: Catalogue = .declared) { self.catalogue = catalogue }
 
@@ -52,7 +56,7 @@ package final class PacketComposer {
         let line = OutputBuffer(descriptor: -1, flushThreshold: 1024)
         PacketJSON(line).packet(bytes, header, description, at: 0)
         // A reader that knew the release may have chosen another layout, with other fields.
-        guard let shown = try? JSONParser.parse(Array(line.string.utf8)), shown["layout"] == object["layout"],
+        guard let shown = try? JSONParser.parse(line.bytes), shown["layout"] == object["layout"],
             shown["error"]?["offset"] == object["error"]?["offset"]
         else { return nil }
         for part in ["fields", "routing"] {
@@ -123,12 +127,16 @@ package final class PacketComposer {
         }
         let routing = try members.routing()
         let inner = inner(of: object)
+        let fields = JSONFields(object["fields"] ?? .object([]), inner)
         do throws(CompositionFailure) {
-            try catalogue.compose(
-                identity, from: JSONFields(object["fields"] ?? .object([]), inner), routing: routing, into: &writer)
+            try catalogue.compose(identity, from: fields, routing: routing, into: &writer)
         } catch {
             guard catalogue.has(capability: identity.capability) else {
                 throw Failure("\(error); name its schema with --schema")
+            }
+            if case .noValue = error {
+                inner.notesFields = true
+                try? catalogue.compose(identity, from: fields, routing: routing, into: &writer)
             }
             guard let field = inner.latestField, error == .noValue(field: field.name) else { throw Failure("\(error)") }
             let given = field.value.map { ", not \($0.text.prefix(40))" } ?? ""

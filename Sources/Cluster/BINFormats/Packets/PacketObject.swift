@@ -88,7 +88,14 @@ struct PacketObject {
     func checkSpelling() throws(Failure) {
         guard case .object(let members) = object else { return }
         let names = Self.names
-        for (name, _) in members.prefix(64) where !names.contains(where: { $0.hasBytes(of: name) }) {
+        var expected = 0
+        for (name, _) in members.prefix(64) {
+            // Members usually have the order of the names.
+            if let index = names[expected...].firstIndex(where: { $0.hasBytes(of: name) }) {
+                expected = index + 1
+                continue
+            }
+            guard !names.contains(name) else { continue }
             let missing = names.filter { object[$0] == nil }
             let word = name.lowercased()
             // Short words resemble each other by chance.

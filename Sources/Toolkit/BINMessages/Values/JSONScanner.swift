@@ -1,10 +1,11 @@
-import BINWire
+public import BINWire
 
 /// Reads the tokens of JSON text (RFC 8259).
+@usableFromInline
 package struct JSONScanner: ~Escapable {
-    private let text: RawSpan
+    @usableFromInline let text: RawSpan
     /// The offset of the next byte.
-    package private(set) var position = 0
+    @usableFromInline package var position = 0
 
     @_lifetime(copy text)
     package init(_ text: RawSpan) {
@@ -13,10 +14,11 @@ package struct JSONScanner: ~Escapable {
 
     package var isAtEnd: Bool { position == text.byteCount }
 
+    @inlinable
     package var next: UInt8? { position < text.byteCount ? text.uint8(uncheckedAt: position) : nil }
 
     /// Skips the next byte if it is `byte`. Otherwise returns false.
-    @_lifetime(self: copy self)
+    @inlinable @_lifetime(self: copy self)
     package mutating func take(_ byte: UInt8) -> Bool {
         guard next == byte else { return false }
         position += 1
@@ -24,7 +26,7 @@ package struct JSONScanner: ~Escapable {
     }
 
     /// Skips the spaces that JSON allows.
-    @_lifetime(self: copy self)
+    @inlinable @_lifetime(self: copy self)
     package mutating func skipBlanks() {
         while let byte = next, byte <= 0x20, byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 {
             position += 1
