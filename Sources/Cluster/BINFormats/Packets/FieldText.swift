@@ -36,7 +36,10 @@ package struct FieldText {
             let value = UInt64(bitPattern: node.value)
             let parts = ContactID(value)
             output.append(value)
-            output.append(" (contact \(parts.contactLabel), record \(parts.recordLabel), AoR hash \(parts.aorHash))")
+            output.append(" (contact ", parts.contactLabel)
+            output.append(", record ", parts.recordLabel)
+            output.append(", AoR hash ", parts.aorHash)
+            output.append(UInt8(ascii: ")"))
             return
         }
         if node.isUnsigned { return output.append(UInt64(bitPattern: node.value)) }

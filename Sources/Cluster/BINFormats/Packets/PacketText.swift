@@ -15,6 +15,8 @@ package final class PacketText {
     private var columns: PacketColumns
     /// Lines wait for later ones, which widen their columns and tell the ids of their nodes.
     private var waiting: [PacketLine] = []
+    /// The releases of the latest sender, and their text.
+    private var sender = (releases: ReleaseSet.all, text: "\(ReleaseSet.all)")
 
     private static let waitingLimit = 4096
 
@@ -87,10 +89,16 @@ package final class PacketText {
     // MARK: Fields
 
     private func fields(_ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription) {
-        output.append("    framing \(header.framing), \(header.length) bytes, type \(header.type)")
-        if header.hasVersion { output.append(", version \(header.version)") }
-        if let layout = description.layout { output.append(", layout \(layout)") }
-        output.append(", sender fits \(description.releases)\n")
+        if sender.releases != description.releases { sender = (description.releases, "\(description.releases)") }
+        output.append("    framing " as StaticString)
+        output.append(header.framing.description)
+        output.append(", ", header.length)
+        output.append(" bytes, type ", header.type)
+        if header.hasVersion { output.append(", version ", header.version) }
+        if let layout = description.layout { output.append(", layout " + layout) }
+        output.append(", sender fits " as StaticString)
+        output.append(sender.text)
+        output.append(UInt8(ascii: "\n"))
         lines(description, bytes, depth: 0)
         self.routing(description, depth: 0)
         packets(description, depth: 0)
@@ -118,12 +126,14 @@ package final class PacketText {
     private func routing(_ description: PacketDescription, depth: Int) {
         if let routing = description.routing {
             indent(depth)
-            output.append("routing: cluster \(routing.cluster), node \(routing.source) ")
+            output.append("routing: cluster ", routing.cluster)
+            output.append(", node ", routing.source)
             if let cluster = routing.destinationCluster {
-                output.append("→ cluster \(cluster)\n")
+                output.append(" → cluster ", cluster)
             } else {
-                output.append("→ node \(routing.destination)\n")
+                output.append(" → node ", routing.destination)
             }
+            output.append(UInt8(ascii: "\n"))
         }
     }
 

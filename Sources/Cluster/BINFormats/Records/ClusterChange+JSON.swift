@@ -7,13 +7,17 @@ package typealias JSONMembers = [(name: String, value: JSONValue)]
 extension ClusterChange {
     /// The change as `watch --json` prints it.
     package var members: JSONMembers {
-        var members: JSONMembers = [("change", .string(name.rawValue))]
+        var members: JSONMembers = []
+        members.reserveCapacity(8)
+        members.append(("change", .string(name.rawValue)))
         if case .stale(let gap) = self {
             members += [("reason", .string(gap.reason)), ("node", gap.node.map { .of($0) } ?? .null)]
         }
         guard let record else { return members }
-        let (kind, id) = (record.kind.rawValue, JSONValue.array(record.id.parts.map { .string($0) }))
-        return members + [("kind", .string(kind)), ("id", id), (kind, record.object)]
+        members.append(("kind", .string(record.kind.rawValue)))
+        members.append(("id", .array(record.id.parts.map { .string($0) })))
+        members.append((record.kind.rawValue, record.object))
+        return members
     }
 }
 

@@ -24,7 +24,8 @@ extension JSONValue {
 extension DetailedChange {
     /// The members of `watch --json`, and the details that are known.
     package var json: JSONValue {
-        var members = change.members + [("time", .seconds(time))]
+        var members = change.members
+        members.append(("time", .seconds(time)))
         if let notBefore { members.append(("not_before", .seconds(notBefore))) }
         if let node, record != nil { members.append(("node", .of(node))) }
         if wasFound { members.append(("found", .bool(true))) }

@@ -120,7 +120,8 @@ struct WatchCommand: Joining {
             ? WallClock.local.text(secondsSinceEpoch: now.nanosecondsSinceEpoch / 1_000_000_000) + "  " : ""
         for change in changes {
             if json {
-                output.append(line: .object((capture.isEmpty ? [("time", .seconds(now))] : []) + change.members))
+                output.append(
+                    line: .object(capture.isEmpty ? [("time", .seconds(now))] + change.members : change.members))
             } else {
                 output.append(line: "\(time)\(change)")
             }
