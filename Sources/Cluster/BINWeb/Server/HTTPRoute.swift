@@ -19,7 +19,7 @@ package struct HTTPRoute: Sendable {
     package var stem: Substring { path.prefix { $0 != "{" } }
 
     package func matches(_ requested: String) -> Bool {
-        stem == path ? requested == path : requested.utf8.starts(with: stem.utf8)
+        path.utf8.last == UInt8(ascii: "}") ? requested.utf8.starts(with: stem.utf8) : requested == path
     }
 }
 

@@ -7,6 +7,9 @@ package struct ReceivedRequest: Sendable {
     /// Nil if the body is too long.
     fileprivate let body: [UInt8]?
 
+    /// A response with a body up to this size is sent in one write, which saves two changes of thread.
+    private static let shortBody = 16 << 10
+
     /// The host of an absolute target takes the place of the field `Host` (RFC 9112, 3.2.2).
     fileprivate init(head: HTTPRequestHead, body: [UInt8]?) {
         var head = head
@@ -63,9 +66,16 @@ package struct ReceivedRequest: Sendable {
         }
         // HTTP/1.0 has no chunks (RFC 9112, 6.1). There, the end of the connection ends a stream.
         let version: HTTPVersion = head.version == .http1_0 ? .http1_0 : .http1_1
-        try await write(.head(HTTPResponseHead(version: version, status: response.status, headers: fields)))
-        guard head.method != .HEAD else { return }
-        try await response.body.write { try await write(.body(.byteBuffer($0))) }
+        let start = HTTPServerResponsePart.head(
+            HTTPResponseHead(version: version, status: response.status, headers: fields))
+        guard head.method != .HEAD else { return try await write(start) }
+        if case .bytes(let bytes) = response.body, bytes.count <= Self.shortBody {
+            channel.write(start, promise: nil)
+            channel.write(HTTPServerResponsePart.body(.byteBuffer(ByteBuffer(bytes: bytes))), promise: nil)
+        } else {
+            try await write(start)
+            try await response.body.write { try await write(.body(.byteBuffer($0))) }
+        }
         try await write(.end(nil))
     }
 }
