@@ -171,7 +171,8 @@ class Host:
         agent["row"] = f"{ROW}=bin:127.0.0.1:5566"
         file = self.folder / "config.yaml"
         mirror = {"mirror": f"{self.folder}/mirror.db"} if has_mirror else {}
-        file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent, **mirror}))
+        programs = {"programs": {"publish": True}}
+        file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent, **mirror, **programs}))
         command = [self.tool, "agent", "--config", str(file), "--state", f"{self.folder}/state"]
         # This is the CPUWeight of the packaged service. Linux may share the time among sessions first.
         self.agent = self.start("agent", ["taskset", "-c", ",".join(map(str, cores)), "nice", "-n", "6", *command])
