@@ -66,6 +66,36 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
             !watch([.init(backup, isReachable: false), .init(router, isReachable: true)]).isCutOff)
     }
 
+    /// Returns whether a doubted owner counts as cut off after some seconds. Only the router answers ARP.
+    private func isCutOff(echoesBefore: Bool, echoesNow: Bool, seconds: Int64 = 3) -> Bool {
+        var watch = NeighbourWatch()
+        _ = watch.needsNeighbours(of: interface(), isOwner: true, at: time(0))
+        #expect(watch.needsSample(at: time(0)))
+        #expect(watch.sample([router, backup], at: time(0)) == [router, backup])
+        if echoesBefore { watch.noteEcho(from: router, sentAt: time(0)) }
+        for now in (1...(seconds * 2)).map({ time($0 * 500) })
+        where watch.needsNeighbours(of: interface(), isOwner: true, isDoubted: true, at: now) {
+            let asked = watch.take([.init(backup, isReachable: false), .init(router, isReachable: true)], at: now)
+            if echoesNow, asked.contains(router) { watch.noteEcho(from: router, sentAt: now) }
+        }
+        return watch.isCutOff
+    }
+
+    @Test func `a neighbour that usually answers pings must answer one when the address is doubted`() {
+        #expect(isCutOff(echoesBefore: true, echoesNow: false))
+        #expect(!isCutOff(echoesBefore: true, echoesNow: true))
+        #expect(!isCutOff(echoesBefore: false, echoesNow: false))
+        #expect(!isCutOff(echoesBefore: true, echoesNow: false, seconds: 125))
+    }
+
+    @Test func `a large network gets few pings`() {
+        var watch = NeighbourWatch()
+        let pinged = (0..<30).flatMap { second in
+            watch.sample((0..<100).map { IPAddress(ipv4: UInt32(second * 100 + $0)) }, at: time(Int64(second) * 1000))
+        }
+        #expect(pinged.count == 16)
+    }
+
     @Test func `an interface is cut off until it receives a packet, also after the tag has left`() {
         var watch = watch([router, backup].map { .init($0, isReachable: false) })
         watch.noteUnasked()

@@ -13,13 +13,16 @@ import Testing
     private static let address = FloatingPair.address
 
     enum Fault: CaseIterable {
-        case carrier, interface, cutOff, wrongVLAN, workers, refusal
+        case carrier, interface, cutOff, wrongVLAN, routersOtherVLAN, workers, refusal
 
         func set(_ isPresent: Bool, on interface: PhoneInterface) {
             switch self {
             case .carrier: interface.hasCarrier = !isPresent
             case .cutOff: interface.isCutOff = isPresent
             case .wrongVLAN: (interface.isCutOff, interface.hearsStrangers) = (isPresent, isPresent)
+            case .routersOtherVLAN:
+                Self.wrongVLAN.set(isPresent, on: interface)
+                interface.hearsRouter = isPresent
             case .workers: interface.unreadBytes[address] = isPresent ? 0 : nil
             case .interface: interface.exists = !isPresent
             case .refusal: interface.refusesAddresses = isPresent
@@ -31,7 +34,8 @@ import Testing
             switch self {
             case .carrier: "failed-check: On node 1, the interface eth1 has no carrier."
             case .interface: "failed-check: On node 1, this host has no interface eth1 for the address 192.0.2.50/24."
-            case .cutOff, .wrongVLAN: "failed-check: On node 1, the neighbours of the interface eth1 do not answer."
+            case .cutOff, .wrongVLAN, .routersOtherVLAN:
+                "failed-check: On node 1, the neighbours of the interface eth1 do not answer."
             case .workers: "failed-check: On node 1, the server does not answer SIP requests at 192.0.2.50:5060."
             case .refusal: "failed-command: Adding the address of the tag vip fails on node 1."
             }

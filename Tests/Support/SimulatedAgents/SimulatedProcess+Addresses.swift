@@ -34,10 +34,16 @@ extension SimulatedProcess: HostInterfaces {
     }
 
     package func neighbours(of floating: TagAddress) -> [NeighbourWatch.Neighbour] {
-        [Self.router, IPAddress(198, 51, 100, 1)].map { .init($0, isReachable: interface.isConnected) }
+        [Self.router, IPAddress(198, 51, 100, 1)].map {
+            .init($0, isReachable: interface.isConnected || $0 == Self.router && interface.hearsRouter)
+        }
     }
 
     package func ask(_ neighbour: IPAddress, beside floating: TagAddress) {}
+
+    package func ping(_ neighbour: IPAddress, beside floating: TagAddress) -> @Sendable () -> Bool {
+        { [hasEcho = interface.isConnected] in hasEcho }
+    }
 
     package func changes() -> AsyncStream<Void> {
         let alarm = Alarm()

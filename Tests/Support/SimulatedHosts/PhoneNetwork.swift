@@ -31,6 +31,8 @@ package final class PhoneInterface: @unchecked Sendable {
     package var expiries: [IPAddress: TimePoint] = [:]
     /// Whether the interface receives broadcasts while it is cut off, as in another VLAN.
     package var hearsStrangers = false
+    /// Whether the router answers ARP in that VLAN, too.
+    package var hearsRouter = false
     /// Whether the switch passes no frame, although there is a carrier.
     package var isCutOff = false
     /// Whether a firewall drops the requests of other hosts.

@@ -146,6 +146,10 @@ private struct FailoverBench {
         } else if neighbours.needsNeighbours(of: interface, isOwner: lease != nil, at: now) {
             let asked = neighbours.take([.init(IPAddress(ipv4: UInt32(byte)), isReachable: byte & 1 == 0)], at: now)
             try require(asked.count <= 4, "too many neighbours are asked")
+        } else if neighbours.needsSample(at: now) {
+            let pinged = neighbours.sample((0..<byte).map { IPAddress(ipv4: UInt32($0)) }, at: now)
+            try require(pinged.count <= 4, "too many neighbours are pinged")
+            for neighbour in pinged where byte & 2 == 0 { neighbours.noteEcho(from: neighbour, sentAt: now) }
         }
         let socket = HostAndPort("192.0.2.50", Int(byte >> 6))
         let failed = probes.take([(socket, byte & 3 == 0 ? .answered : .silent)])

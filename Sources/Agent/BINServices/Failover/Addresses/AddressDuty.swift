@@ -6,14 +6,14 @@ import BINProvisioning
 import LibC
 import Scheduling
 
-/// Carries out the steps of the ``AddressKeeper`` and the ``NeighbourWatch`` of one address, and reports their results.
+/// Carries out the steps of the ``AddressKeeper`` of one address, and reports their results.
 struct AddressDuty: Sendable {
     private let address: TagAddress
     private let tag: WireName
     private let commands: PlanCommands
     private let clock = NodeClock()
     private var keeper = AddressKeeper()
-    private var watch = NeighbourWatch()
+    private var neighbours: NeighbourDuty
     /// The actions whose latest attempts have failed.
     private var failures: [AddressKeeper.Action: (reason: String, since: TimePoint)] = [:]
     /// Whether the host has the address for its tag.
@@ -26,6 +26,7 @@ struct AddressDuty: Sendable {
 
     init(_ address: TagAddress, of tag: WireName, _ commands: PlanCommands) {
         (self.address, self.tag, self.commands) = (address, tag, commands)
+        neighbours = NeighbourDuty(address)
     }
 
     var isKept: Bool { keeper.isKept }
@@ -41,7 +42,9 @@ struct AddressDuty: Sendable {
         for _ in 0..<2 {
             let interface: InterfaceState?
             do {
-                interface = try await Self.call { [address] host throws(SystemError) in try host.state(of: address) }
+                interface = try await Current.onInterfaces { [address] host throws(SystemError) in
+                    try host.state(of: address)
+                }
             } catch {
                 link = .failed("the state of the interface \(address.interface) cannot be read: \(error)")
                 break
@@ -73,18 +76,12 @@ struct AddressDuty: Sendable {
         let isDue = lifetime == nil ? limitedAt != nil : limitedAt.map { .now - $0 >= longest / 5 } ?? true
         guard isDue else { return }
         do {
-            try await Self.call { [address] host throws(SystemError) in try host.limit(address, to: lifetime) }
+            try await Current.onInterfaces { [address] host throws(SystemError) in try host.limit(address, to: lifetime)
+            }
             limitedAt = lifetime == nil ? nil : .now
         } catch {
             // The next review tries again, or adds the address anew.
         }
-    }
-
-    private static func call<Value: Sendable>(
-        _ body: @escaping @Sendable (any HostInterfaces) throws(SystemError) -> Value
-    ) async throws(SystemError) -> Value {
-        let host = Current.interfaces
-        return try await BlockingWork.run { _ throws(SystemError) in try body(host) }
     }
 
     /// Returns whether the action has succeeded.
@@ -103,23 +100,13 @@ struct AddressDuty: Sendable {
     }
 
     private mutating func check(_ interface: InterfaceState?, isDoubted: Bool) async -> ServerHealth.Outcome {
-        if watch.needsNeighbours(of: interface, isOwner: isHeld, isDoubted: isDoubted, at: clock.now) {
-            let known = try? await Self.call { [address] host throws(SystemError) in try host.neighbours(of: address) }
-            for neighbour in watch.take(known ?? [], at: clock.now) {
-                do {
-                    try await Self.call { [address] host throws(SystemError) in try host.ask(neighbour, beside: address)
-                    }
-                } catch {
-                    watch.noteUnasked()
-                }
-            }
-        }
+        await neighbours.review(interface, isOwner: isHeld, isDoubted: isDoubted)
         guard let interface else { return .failed(address.missingInterface) }
         let name = "the interface \(address.interface)"
         guard interface.hasCarrier else {
             return .failed(interface.isUp ? "\(name) has no carrier" : "\(name) is down")
         }
-        return watch.isCutOff ? .failed("the neighbours of \(name) do not answer") : .passed
+        return neighbours.isCutOff ? .failed("the neighbours of \(name) do not answer") : .passed
     }
 
     private var faults: [TagFault] {

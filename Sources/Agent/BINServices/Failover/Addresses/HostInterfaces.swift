@@ -18,6 +18,8 @@ package protocol HostInterfaces: Sendable {
     func neighbours(of floating: TagAddress) throws(SystemError) -> [NeighbourWatch.Neighbour]
     /// Makes the system find out whether a neighbour is still there.
     func ask(_ neighbour: IPAddress, beside floating: TagAddress) throws(SystemError)
+    /// Sends a ping, and returns a function that tells without blocking whether its echo has come.
+    func ping(_ neighbour: IPAddress, beside floating: TagAddress) throws(SystemError) -> @Sendable () -> Bool
 
     /// Returns a stream that has an element after each change of an interface or an address.
     func changes() throws(SystemError) -> AsyncStream<Void>
@@ -25,6 +27,14 @@ package protocol HostInterfaces: Sendable {
 
 extension Current {
     static var interfaces: any HostInterfaces { runtime as? any HostInterfaces ?? LinuxInterfaces() }
+
+    /// Makes a blocking call on a thread for such work.
+    static func onInterfaces<Value: Sendable>(
+        _ body: @escaping @Sendable (any HostInterfaces) throws(SystemError) -> Value
+    ) async throws(SystemError) -> Value {
+        let host = interfaces
+        return try await BlockingWork.run { _ throws(SystemError) in try body(host) }
+    }
 }
 
 extension FailoverPlan {

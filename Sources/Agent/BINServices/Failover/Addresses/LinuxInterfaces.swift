@@ -130,6 +130,24 @@ struct LinuxInterfaces: HostInterfaces {
         }
     }
 
+    func ping(_ neighbour: IPAddress, beside floating: TagAddress) throws(SystemError) -> @Sendable () -> Bool {
+        let index = try floating.interfaceIndex
+        let socket = try RawSocket(icmpBeside: neighbour)
+        try socket.set(SO_BINDTODEVICE, at: SOL_SOCKET, to: Array(floating.interface.utf8))
+        // A host that has lost the floating address sends from an address of its own.
+        _ = try? socket.bind(to: RawSocket.address(floating.address, on: index))
+        let target = RawSocket.address(neighbour, on: index)
+        try socket.connect(to: target)
+        // An echo request. The kernel computes the checksum only for IPv6.
+        try socket.send(neighbour.isIPv6 ? [128, 0, 0, 0, 0, 1, 0, 1] : [8, 0, 0xF7, 0xFD, 0, 1, 0, 1], to: target)
+        return {
+            // Other messages of the neighbour can come first. Those of IPv4 begin with the IP header.
+            (0..<32).lazy.compactMap { _ in socket.receive() }.contains { packet in
+                neighbour.isIPv6 ? packet[0] == 129 : packet.dropFirst(Int(packet[0] & 15) * 4).first == 0
+            }
+        }
+    }
+
     // MARK: The fixed parts of messages
 
     private static func family(of address: IPAddress) -> UInt8 { UInt8(address.isIPv6 ? AF_INET6 : AF_INET) }
