@@ -61,6 +61,19 @@ struct AgentCall: Sendable {
         return object
     }
 
+    /// Repeats a request for a time, while it fails with errors that `mayPass` accepts. Then throws the latest error.
+    func repeating<Value>(
+        for limit: Duration, while mayPass: (any Error) -> Bool = { ($0 as? Refusal)?.status == .conflict },
+        _ request: () async throws -> Value
+    ) async throws -> Value {
+        let deadline = ContinuousClock.now + limit
+        while true {
+            do { return try await request() } catch  where .now < deadline && mayPass(error) {
+                try await Task.sleep(for: .milliseconds(500))
+            }
+        }
+    }
+
     /// Returns a list of the console, such as `nodes`.
     func list(_ name: String) async throws -> JSONValue {
         let answer = try await send(.GET, "/v1/\(name)")

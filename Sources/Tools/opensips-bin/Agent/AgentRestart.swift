@@ -25,34 +25,35 @@ struct AgentRestart {
     }
 
     func perform() async throws {
-        let hasPaused = keepsTags ? await pause() : false
+        let hasPaused = keepsTags ? try await pause() : false
         if let failure = await ShellCommand(text: Self.command).run(within: .seconds(90)) {
             throw CommandFailure("'\(Self.command)' has failed (\(failure)); 'journalctl -u opensips-bin' says why")
         }
-        if hasPaused { try await resume() }
+        if hasPaused { await resume() }
     }
 
-    /// Returns false if an operator has paused failover already, or the agent cannot.
-    private func pause() async -> Bool {
-        do {
-            guard try await !agent.orders.contains(where: { $0["kind"] == "pause" }) else { return false }
-            try await agent.order(.pause, [("reason", "an agent restarts"), ("seconds", "\(Self.longestPause)")])
-            return true
-        } catch {
-            Terminal.complain("warning: the restart may move the tags, because failover is not paused: \(error)")
+    /// Returns false if an operator has paused failover already, or if the agent is silent, and so holds no tag.
+    private func pause() async throws -> Bool {
+        guard let orders = try? await agent.orders, !orders.contains(where: { $0["kind"] == "pause" }) else {
             return false
         }
+        do {
+            try await agent.order(.pause, [("reason", "an agent restarts"), ("seconds", "\(Self.longestPause)")])
+        } catch {
+            throw CommandFailure(
+                "the agent is not restarted, because failover cannot be paused: \(error); "
+                    + "'\(Self.command)' restarts it all the same, and may move the tags")
+        }
+        return true
     }
 
-    private func resume() async throws {
-        let deadline = ContinuousClock.now + .seconds(Self.longestPause / 2)
-        while .now < deadline {
+    private func resume() async {
+        let answer = try? await agent.repeating(for: .seconds(Self.longestPause / 2), while: { _ in true }) {
             // Until the agent votes again, it would not know whether the pause may end.
-            if (try? await agent.object(.getFailover)) != nil, (try? await agent.answer(.endPause)) != nil {
-                return
-            }
-            try await Task.sleep(for: .milliseconds(250))
+            _ = try await agent.object(.getFailover)
+            return try await agent.answer(.endPause)
         }
+        guard answer == nil else { return }
         Terminal.complain(
             "warning: failover stays paused for up to half a minute; 'opensips-bin failover status' says why")
     }

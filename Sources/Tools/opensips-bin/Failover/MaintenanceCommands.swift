@@ -172,19 +172,20 @@ extension AgentCall {
     fileprivate func end(_ route: AgentRoute, of argument: String = "", isForced: Bool, within limit: Duration)
         async throws
     {
-        let deadline = ContinuousClock.now + limit
         var told: String?
-        while true {
-            do {
-                try await order(route, of: argument, [("force", isForced ? "true" : nil)])
-                return
-            } catch let refusal as Refusal where refusal.status == .conflict {
-                guard .now < deadline else { throw CommandFailure("\(refusal) (--force overrules that)") }
-                if exchange(&told, with: refusal.description) != refusal.description {
-                    Terminal.complain("waiting: \(refusal) (--force overrules that)")
-                }
-                try await Task.sleep(for: .seconds(1))
+        func tell(_ error: any Error) -> Bool {
+            guard let refusal = error as? Refusal, refusal.status == .conflict else { return false }
+            if exchange(&told, with: refusal.description) != refusal.description {
+                Terminal.complain("waiting: \(refusal) (--force overrules that)")
             }
+            return true
+        }
+        do {
+            _ = try await repeating(for: limit, while: tell) {
+                try await order(route, of: argument, [("force", isForced ? "true" : nil)])
+            }
+        } catch let refusal as Refusal where refusal.status == .conflict {
+            throw CommandFailure("\(refusal) (--force overrules that)")
         }
     }
 

@@ -23,19 +23,11 @@ struct NodeAddition {
 
     /// Returns the hosts, the own one first, and whether the agents show the servers as equal.
     private func hosts() async throws -> (all: [NodeTableState], areEqual: Bool) {
-        let answer = try await settledAnswer(to: .listNodeTables, until: .now + Self.patience.links)
-        return ((answer["hosts"]?.array ?? []).compactMap(NodeTableState.init(json:)), answer["equal"] == .bool(true))
-    }
-
-    /// Agents need some seconds to find each other after a start, and to notice a reload of the table.
-    private func settledAnswer(to route: AgentRoute, until end: ContinuousClock.Instant) async throws -> JSONValue {
-        while true {
-            do {
-                return try await agent.object(route, within: .seconds(30))
-            } catch let refusal as AgentCall.Refusal where refusal.status == .conflict && .now < end {
-                try await Task.sleep(for: .milliseconds(500))
-            }
+        // Agents need some seconds to find each other after a start, and to notice a reload of the table.
+        let answer = try await agent.repeating(for: Self.patience.links) {
+            try await agent.object(.listNodeTables, within: .seconds(30))
         }
+        return ((answer["hosts"]?.array ?? []).compactMap(NodeTableState.init(json:)), answer["equal"] == .bool(true))
     }
 
     /// Returns the hosts. Throws an error unless the node can come up on all of them without harm.
