@@ -1,4 +1,5 @@
 import BINFormats
+import BINMessages
 import ManagementProtocol
 import Scheduling
 import Testing
@@ -19,6 +20,19 @@ import Testing
                 #expect(story["events"]?.array?.contains { $0["message"] == "contact-insert" } == true, "\(story.text)")
                 #expect(story["holds"]?.array?.count == 1)
             }
+        }
+    }
+
+    @Test func `a story counts the contacts that it does not list`() async throws {
+        try await AgentCluster.run(SiteOptions(nodes: 1...2)) { site in
+            try await Player.play(["agents"], at: site)
+            for number in 1...20 {
+                let contact = Contact(aor: "alice", uri: "sip:alice@198.51.100.\(number)", expiresIn: .seconds(3600))
+                await site.servers[1]?.perform { $0.register(contact) }
+            }
+            try await Player.play(["wait 2"], at: site)
+            let stories = try #require(try await site.agents[2]?.get("/v1/stories?aor=alice")?.first?["stories"]?.array)
+            #expect(stories.map { $0["holds"]?.array?.count } == [16, 16] && stories.map { $0["unlisted"] } == [4, 4])
         }
     }
 

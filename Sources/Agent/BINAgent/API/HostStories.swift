@@ -70,14 +70,16 @@ struct HostStories: Sendable {
         let open =
             held?.contacts.contains(where: \.needsConnection) == true
             ? try? await own.server?.client.sipConnections(within: .seconds(5)) : nil
+        // The records must fit into the message, too.
+        let holds = held.map { held in
+            held.contacts.prefix(16).map { Self.object(of: $0, among: open) }
+                + held.dialogs.prefix(4).map { ListedRecord($0, node: nil).object }
+        }
+        let unlisted = held.map { $0.contacts.count + $0.dialogs.count - (holds?.count ?? 0) }
         return [
             "node": .of(own.node), "from": .seconds(story.start ?? own.console.period.lowerBound),
             "cut": .bool(story.isCut || latest.count < story.entries.count), "events": .array(latest.reversed()),
-            "repairs": .array(repairs),
-            "holds": held.map { held in
-                let contacts = held.contacts.prefix(16).map { Self.object(of: $0, among: open) }
-                return .array(contacts + held.dialogs.prefix(4).map { ListedRecord($0, node: nil).object })
-            } ?? .null,
+            "repairs": .array(repairs), "holds": holds.map(JSONValue.array) ?? .null, "unlisted": .of(unlisted ?? 0),
         ]
     }
 

@@ -51,7 +51,7 @@ struct AgentStories {
             return .object(members.filter { $0.name != "changes" } + [("changes", .array(changes))])
         }
         return changed
-            + stories.map { ["node": $0["node"] ?? .null, "from": $0["from"] ?? .null, "holds": $0["holds"] ?? .null] }
+            + stories.map { story in .object(["node", "from", "holds", "unlisted"].map { ($0, story[$0] ?? .null) }) }
     }
 
     var lines: [String] {
@@ -93,7 +93,9 @@ struct AgentStories {
         let node = "node \(story.plain("node"))"
         guard let records = story["holds"]?.array else { return ["the records of \(node) are not known at present"] }
         guard !records.isEmpty else { return ["\(node) has no record of it"] }
+        let unlisted = story["unlisted"]?.integer ?? 0
         return ["\(node) holds \(records.count == 1 ? "this:" : "these:")"] + records.map { "    \(summary(of: $0))" }
+            + (unlisted > 0 ? ["    and \(unlisted) more, which 'opensips-bin contacts' or 'dialogs' lists"] : [])
     }
 
     /// A sentence for each contact that needs a connection.
