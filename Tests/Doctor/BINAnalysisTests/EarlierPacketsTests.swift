@@ -17,6 +17,11 @@ import Testing
         #expect(packets.bytes == Self.record && packets.start?.secondsSinceEpoch == 1_800_000_000)
     }
 
+    @Test func `only a file of another version is foreign`() {
+        let files = [Array("opensips-bin packets 2\n".utf8) + Self.record, Self.header, Self.record, []]
+        #expect(files.map { EarlierPackets(file: $0).isForeign } == [true, false, false, false])
+    }
+
     @Test func `the oldest packets give way`() {
         let three = Self.record + Self.record + Self.record
         #expect(ForgottenPackets.latest(of: three, within: three.count - 1) == (Self.record + Self.record)[...])

@@ -21,6 +21,9 @@ struct PacketFile: Sendable {
     func keep(_ past: ConsolePast) async {
         while (try? await Task.wait(for: .seconds(3600))) != nil {}
         let history = past.history.act { $0 }
-        _ = await files.write(Self.name) { try $0.replace(with: read().file(followedBy: history), mode: 0o600) }
+        _ = await files.write(Self.name) { file in
+            let earlier = read()
+            if !earlier.isForeign { try file.replace(with: earlier.file(followedBy: history), mode: 0o600) }
+        }
     }
 }

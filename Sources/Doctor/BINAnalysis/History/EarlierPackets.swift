@@ -6,10 +6,13 @@ package struct EarlierPackets: Sendable {
     package let bytes: [UInt8]
     /// The time of the oldest packet; nil if there are no packets.
     package let start: CaptureTime?
+    /// Whether the file has another version, so that it must stay as it is.
+    package let isForeign: Bool
 
     /// The maximum size of the file in bytes.
     package static let limit = 16 << 20
-    private static let header = Array("opensips-bin packets 1\n".utf8)
+    private static let name = Array("opensips-bin packets ".utf8)
+    private static let header = name + "1\n".utf8
 
     /// Takes the packets up to the first damage. A file of another kind or version has none.
     package init(file: [UInt8]) {
@@ -17,6 +20,7 @@ package struct EarlierPackets: Sendable {
         let extent = ForgottenPackets.extent(of: content)
         bytes = Array(content.prefix(extent.length))
         start = extent.start
+        isForeign = file.starts(with: Self.name) && !file.starts(with: Self.header)
     }
 
     /// Returns the file for the next run.
