@@ -50,8 +50,11 @@ extension ClusterObserver {
         func isSame(_ one: IPAddress, _ other: IPAddress) -> Bool {
             one == other || directory.node(at: one).map { $0 == directory.node(at: other) } == true
         }
-        return links.filter { $1.missesPong(at: end) && $0.route.from != $0.route.to }.prefix(64).compactMap {
-            key, link in
+        // A host may ping in several clusters. The lowest one stands for all.
+        var routes: Set<Route> = []
+        let silent = links.filter { $1.missesPong(at: end) && $0.route.from != $0.route.to }
+            .sorted { $0.key.cluster < $1.key.cluster }.filter { routes.insert($0.key.route).inserted }
+        return silent.prefix(64).compactMap { key, link in
             // A node can send from one address, and get its answers at another.
             let sent = links.filter { $0.key.cluster == key.cluster && isSame($0.key.route.from, key.route.to) }
             var back = sent.filter { isSame($0.key.route.to, key.route.from) }
