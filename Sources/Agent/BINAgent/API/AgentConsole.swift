@@ -35,9 +35,10 @@ struct AgentConsole: ConsoleModel {
         let (failover, steps) = (status.failover.view?.json ?? .null, AgentCheck(of: agent, status).json)
         let planned = JSONValue.array(operations.planner.active.map(\.json))
         guard case .running(let own, let others) = agent.state.act({ $0 }) else {
+            let isWitness = if case .witness = agent.state.act({ $0 }) { true } else { false }
             return [
                 "host": .string(LocalServer.name), "node": .null, "cluster": .null, "others": [], "steps": steps,
-                "failover": failover, "planned": planned,
+                "failover": failover, "planned": planned, "witness": .bool(isWitness),
             ]
         }
         let nodes = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }

@@ -32,7 +32,7 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object.")
     var json = false
 
-    @Flag(help: "First wait until the cluster is healthy, at most --timeout seconds.")
+    @Flag(help: "First wait until the cluster is healthy, at most --timeout seconds. A witness does not wait.")
     var wait = false
 
     @Option(help: "The seconds for which --wait waits (default: 120).")
@@ -47,9 +47,9 @@ struct StatusCommand: AsyncParsableCommand {
     private func awaitedState() async throws -> AgentState {
         let deadline = ContinuousClock.now + .seconds(wait ? timeout ?? 120 : 0)
         while .now < deadline {
-            if let state = try? await AgentState(from: agent.client(isQuiet: true).call), state.overall == .healthy {
-                return state
-            }
+            let state = try? await AgentState(from: agent.client(isQuiet: true).call)
+            // A witness checks no server, so its status never becomes healthy.
+            if let state, state.overall == .healthy || state.view["witness"] == .bool(true) { return state }
             try await Task.sleep(for: .seconds(1))
         }
         return try await agent.state()
@@ -144,10 +144,8 @@ struct StatusCommand: AsyncParsableCommand {
         }
         output.append("\n")
         table.write(to: output)
-        let lacksMajority = tags.contains { tag in
-            let voters = tag["voters"]?.array ?? []
-            return tag["owner"] == .null && tag["seen"] != .bool(false)
-                && voters.count(where: silent.contains) * 2 >= voters.count
+        let lacksMajority = tags.contains {
+            $0["owner"] == .null && $0["seen"] != .bool(false) && $0["majority"] == .bool(false)
         }
         if lacksMajority {
             output.append(

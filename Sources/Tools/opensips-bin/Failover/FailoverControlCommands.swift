@@ -11,7 +11,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover status
 
-            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference, activeOn, seen, policy, voters and losses, and then the \
+            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference, activeOn, seen, majority, policy, voters and losses, and then the \
             nodes, with cluster, node, status, server and drained.
 
             Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner or several, its trunks are not registered, or the node sees no majority.

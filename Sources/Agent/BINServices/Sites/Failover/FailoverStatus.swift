@@ -210,7 +210,7 @@ struct FailoverStatus: Sendable {
                 ("fence", tag.owner.map { .string("\($0.fence)") } ?? .null),
                 ("preference", .array(tag.flag.preferred.map { .of($0) })),
                 ("activeOn", .array(tag.activeOn.map { .of($0) })), ("seen", .bool(!isOutOfSight(tag))),
-                ("policy", .string(tag.flag.policy.rawValue)),
+                ("majority", .bool(hasMajority(for: tag))), ("policy", .string(tag.flag.policy.rawValue)),
                 ("unsound", .array(tag.states.filter { !$0.value.isSound }.keys.sorted().map { .of($0) })),
                 ("voters", .array(tag.flag.electors.sorted().map { .of($0) })), ("losses", .array(losses(of: tag))),
             ])
