@@ -13,7 +13,7 @@ public struct ClusterSnapshot: Hashable, Sendable {
     /// The number of refused packets, by reason.
     public var refusals: [Refusal.Reason: UInt64]
     /// The number of refused packets, by source node. Packets of unknown nodes are not counted here.
-    public var refusalsByNode: [Int32: UInt64]
+    package var refusalsByNode: [Int32: UInt64]
 
     public struct NodeView: Hashable, Sendable {
         public var node: Int32
@@ -28,7 +28,7 @@ public struct ClusterSnapshot: Hashable, Sendable {
         public var isEnabled: Bool
         public var link: LinkState
         /// Whether the node ignores the member that took the snapshot (``ClusterEvent/ignored(by:)``).
-        public var ignoresMember: Bool
+        package var ignoresMember: Bool
         /// The round-trip time of the last answered PING.
         public var roundTrip: Duration?
         /// The next hop to the node: the node itself if the direct link is up; nil if the node is unreachable.
@@ -48,7 +48,7 @@ public struct ClusterSnapshot: Hashable, Sendable {
         public var isSyncing: Bool
         /// The number of packets held back during the sync.
         public var held: Int
-        public var heldBytes: Int
+        package var heldBytes: Int
     }
 
     public struct TagView: Hashable, Sendable {

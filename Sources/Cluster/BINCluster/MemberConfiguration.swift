@@ -28,10 +28,10 @@ public struct MemberConfiguration: Hashable, Sendable {
     /// Whether this node relays packets for other nodes (CL-36). If not, it also reports no links.
     public var relays = true
     /// Whether this node reports its links, so that other nodes route packets through it (CL-83).
-    public var attractsRoutes = false
+    package var attractsRoutes = false
     /// Whether servers may count this node when they divide the NAT pings (UL-41). Set it only if the program pings
     /// phones. Otherwise the node offers its contacts to servers only while none of them has any (GU-2).
-    public var takesPings = false
+    package var takesPings = false
     /// Whether servers see this node come up, which makes them sync their dialogs (DL-35). If not, they send it no data,
     /// but accept its packets (GU-4).
     package var comesUp = true
@@ -196,9 +196,9 @@ public struct ClusterTiming: Hashable, Sendable {
     /// How long a node with ``MemberConfiguration/isSeed`` waits for a donor before it declares itself synced.
     public var seedFallback: Duration = .seconds(5)
     /// The minimum time between two resets of a healthy link that are caused by reports from peers (RX-12).
-    public var flapInterval: Duration = .seconds(10)
+    package var flapInterval: Duration = .seconds(10)
     /// If two nodes announce the same tag within this time, the announcements count as simultaneous (CL-67).
-    public var glareWindow: Duration = .seconds(1)
+    package var glareWindow: Duration = .seconds(1)
 
     public init() {}
 }

@@ -66,7 +66,7 @@ public struct Refusal: Error, Hashable, Sendable {
     /// The decoding error, if the reason is ``Reason/malformed``.
     public let wire: WireError?
     /// The number of refusals that were counted but not reported since the last reported one.
-    public var unreported: UInt64 = 0
+    package var unreported: UInt64 = 0
 
     init(_ reason: Reason, node: Int32 = 0, wire: WireError? = nil) {
         self.reason = reason

@@ -34,7 +34,7 @@ public actor ClusterNode: Service, MemberNode {
         public var window = 200
         /// Whether bulk transfers use only the direct link to the receiver. On other routes, a packet can be lost after
         /// the relaying node has confirmed it.
-        public var sendsDirectly = false
+        package var sendsDirectly = false
         /// How long a bulk transfer waits for a peer to confirm packets or to become reachable.
         public var confirmationTimeout: Duration = .seconds(15)
         /// Called when a peer requests a management command that ``BINCluster/Permissions/commands`` allows.
@@ -45,7 +45,7 @@ public actor ClusterNode: Service, MemberNode {
         /// Called once for each configured node that still has no link to this one shortly after the start.
         public var reportObstacle: (@Sendable (NodeObstacle) -> Void)?
         /// Called with every packet from another node, before it is processed.
-        public var observePacket: (@Sendable (_ packet: RawSpan, PacketHeader, _ source: IPAddress) -> Void)?
+        package var observePacket: (@Sendable (_ packet: RawSpan, PacketHeader, _ source: IPAddress) -> Void)?
         package var observer: (any LinkObserver)?
         /// Whether the packets of a busy peer may wait for some milliseconds, so that they are read together.
         package var gathersPackets = false

@@ -6,7 +6,7 @@ public struct ByteInput: ~Copyable, Sendable {
     public let name: String
     /// The total size of a regular file or an array; nil for pipes.
     public let totalBytes: UInt64?
-    public private(set) var bytesRead: UInt64 = 0
+    package private(set) var bytesRead: UInt64 = 0
 
     private var descriptor: CInt = -1
     private var closesDescriptor = false

@@ -17,9 +17,9 @@ public struct CaptureFileWriter: Sendable {
         /// Whether time stamps have nanoseconds, which some older tools cannot read.
         public var keepsNanoseconds = false
         /// Whether each direction of a TCP connection begins with a SYN.
-        public var opensConnections = true
+        package var opensConnections = true
         /// The maximum TCP payload in bytes, 1 to 65,475.
-        public var largestSegment = 65_475
+        package var largestSegment = 65_475
 
         public init() {}
     }

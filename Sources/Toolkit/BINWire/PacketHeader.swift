@@ -12,7 +12,7 @@ public struct PacketHeader: Hashable, Sendable {
     /// The number of the message within its capability.
     public var type: Int32
     /// 2.2 only: the four bytes that senders leave uninitialised and receivers ignore. This library writes zeros.
-    public var undefinedBytes: UInt32
+    @usableFromInline package var undefinedBytes: UInt32
 
     @inlinable
     public var hasVersion: Bool { framing != .v2_1 }

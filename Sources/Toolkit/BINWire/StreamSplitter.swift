@@ -33,7 +33,7 @@ public struct StreamSplitter: Sendable {
     public var packetOffset: UInt64 { streamOffset }
     /// The number of null strings that were skipped between packets. In 2.2, the packet length does not include a null
     /// string at the end of the packet.
-    public private(set) var skippedNullStrings = 0
+    package private(set) var skippedNullStrings = 0
 
     @usableFromInline
     var streamOffset: UInt64 = 0
@@ -52,7 +52,7 @@ public struct StreamSplitter: Sendable {
     }
 
     /// The number of buffered bytes of an incomplete packet.
-    public var pendingBytes: Int { deliveredFromCarry ? 0 : carry.count }
+    package var pendingBytes: Int { deliveredFromCarry ? 0 : carry.count }
 
     /// The buffered bytes of the incomplete or refused packet. To find the next packet after a framing error, search
     /// these bytes first, then the unread rest of the chunk.

@@ -52,7 +52,7 @@ public struct ContactStore: Sendable {
     /// The number of contacts, including expired ones that are not removed yet.
     public internal(set) var count = 0
     /// The number of tombstones, which strict mode (`ContactRules.isStrict`) keeps for deleted contacts.
-    public internal(set) var tombstoneCount = 0
+    package internal(set) var tombstoneCount = 0
 
     /// The number of hash slots for record labels. 512 is the default of OpenSIPS.
     static let slotCount = 512

@@ -7,7 +7,7 @@ public import BINWire
 /// release with such a layout, so its later packets are read only in layouts of these releases.
 public struct Interpreter: Sendable {
     /// The release of all senders. If nil, the interpreter derives the release of each sender from its packets.
-    public let forcedRelease: Release?
+    package let forcedRelease: Release?
     /// For each sender, the releases that fit all its packets so far.
     package private(set) var senders: [Sender: ReleaseSet] = [:]
 

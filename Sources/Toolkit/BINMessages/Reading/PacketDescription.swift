@@ -20,7 +20,7 @@ public struct PacketDescription: Sendable {
     /// The releases that fit all packets of the sender so far, including this one.
     public internal(set) var releases: ReleaseSet = .all
     /// Whether the packet fits only releases that earlier packets of the sender had ruled out.
-    public internal(set) var contradictsEarlierPackets = false
+    package internal(set) var contradictsEarlierPackets = false
 
     /// The packets inside, if this packet is an envelope.
     package var packets: [EnvelopedPacket] = []

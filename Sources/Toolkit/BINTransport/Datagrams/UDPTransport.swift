@@ -25,11 +25,11 @@ public final class UDPTransport: Service {
         /// The requested size of the receive buffer in bytes. The system may grant less.
         public var receiveBuffer = 8 << 20
         /// The maximum number of datagrams that are read before other sockets of the event loop have their turn.
-        public var datagramsARead = 128
+        package var datagramsARead = 128
         /// The maximum number of unsent bytes. When it is exceeded, further packets are refused.
         public var unsentBytes = 8 << 20
         /// The maximum number of peers that are remembered with their packet rates. Beyond it, all are forgotten.
-        public var trackedAddresses = 4096
+        package var trackedAddresses = 4096
         /// Whether a socket at `[::]` leaves IPv4 to another one; nil for the setting of the system.
         var isIPv6Only: Bool?
         /// The dimension `peer` of the metrics.

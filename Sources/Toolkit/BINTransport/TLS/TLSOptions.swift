@@ -40,7 +40,7 @@
         public var verification: Verification
 
         /// Whether only chosen peers are accepted. The roots of the system would accept the owner of any public domain.
-        public var restrictsPeers: Bool {
+        package var restrictsPeers: Bool {
             switch verification {
             case .none: false
             case .chain, .chainAndHost: trustRoots != nil

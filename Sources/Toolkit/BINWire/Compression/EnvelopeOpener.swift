@@ -4,16 +4,16 @@
 /// opener can serve many connections.
 public struct EnvelopeOpener: ~Copyable, Sendable {
     /// The fields of an envelope before its payload.
-    public struct Fields: Hashable, Sendable {
+    package struct Fields: Hashable, Sendable {
         /// The Adler-32 of the compression dictionary; 0 if none was used.
-        public var dictionary: Int32
-        public var packetCount: Int32
+        package var dictionary: Int32
+        package var packetCount: Int32
         /// The inflated size of the payload in bytes.
-        public var inflatedSize: Int32
+        package var inflatedSize: Int32
         /// The CRC-32 of the inflated payload.
-        public var checksum: UInt32
+        package var checksum: UInt32
         /// The position of the payload in the envelope.
-        public var payload: Range<Int>
+        package var payload: Range<Int>
     }
 
     public let dictionaries: [DeflateDictionary]
@@ -68,7 +68,7 @@ public struct EnvelopeOpener: ~Copyable, Sendable {
     }
 
     /// Reads the fields of an envelope without checking their values.
-    public static func fields(_ packet: RawSpan, _ header: PacketHeader) throws(WireError) -> Fields {
+    package static func fields(_ packet: RawSpan, _ header: PacketHeader) throws(WireError) -> Fields {
         guard header.type == Envelope.type, header.version == Envelope.version else {
             throw WireError(.unknownEnvelope, at: header.typeOffset)
         }

@@ -26,9 +26,9 @@ public struct EnvelopePacker: ~Copyable, Sendable {
         /// more than 64 KiB gains little.
         public var batchSize = 65_536
         /// If fewer bytes than this are waiting, they are sent uncompressed.
-        public var smallestBatch = 128
+        package var smallestBatch = 128
         /// An envelope must save at least 1/`smallestSaving` of the bytes. Otherwise its packets are sent uncompressed.
-        public var smallestSaving = 8
+        package var smallestSaving = 8
         /// The limits of the receiver. Envelopes stay below them.
         public var limits = InflationLimits()
 
@@ -36,14 +36,14 @@ public struct EnvelopePacker: ~Copyable, Sendable {
     }
 
     /// Statistics of a packer.
-    public struct Counters: Hashable, Sendable {
-        public var plainPackets: UInt64 = 0
+    package struct Counters: Hashable, Sendable {
+        package var plainPackets: UInt64 = 0
         /// The number of packets sent in envelopes.
-        public var packedPackets: UInt64 = 0
-        public var envelopes: UInt64 = 0
+        package var packedPackets: UInt64 = 0
+        package var envelopes: UInt64 = 0
         /// The size of the packets sent in envelopes, before compression, in bytes.
-        public var packedBytes: UInt64 = 0
-        public var envelopeBytes: UInt64 = 0
+        package var packedBytes: UInt64 = 0
+        package var envelopeBytes: UInt64 = 0
     }
 
     public let policy: Policy
@@ -52,7 +52,7 @@ public struct EnvelopePacker: ~Copyable, Sendable {
     /// Whether the peer accepts envelopes. Otherwise each packet is sent immediately and uncompressed. After setting
     /// this to false, call ``flush(_:)`` to send the packets that still wait.
     public var peerAccepts = false
-    public private(set) var counters = Counters()
+    package private(set) var counters = Counters()
 
     private var deflater: Deflater
     private var writer: PacketWriter

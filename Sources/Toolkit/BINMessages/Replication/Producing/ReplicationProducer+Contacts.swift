@@ -44,12 +44,12 @@ extension ReplicationProducer {
     // MARK: Packets without a new array
 
     /// Like ``insert(_:)-(Contact)``, but leaves the result in ``packet`` instead of returning a new array.
-    public mutating func writeInsert(_ contact: borrowing Contact) throws(ProductionFailure) {
+    package mutating func writeInsert(_ contact: borrowing Contact) throws(ProductionFailure) {
         try write(contact, as: ContactInsert.self)
     }
 
     /// Like ``update(_:)``, but leaves the result in ``packet`` instead of returning a new array.
-    public mutating func writeUpdate(_ contact: borrowing Contact) throws(ProductionFailure) {
+    package mutating func writeUpdate(_ contact: borrowing Contact) throws(ProductionFailure) {
         try write(contact, as: ContactUpdate.self)
     }
 
@@ -83,7 +83,7 @@ extension ReplicationProducer {
     }
 
     /// Like ``delete(_:)-(ContactKey)``, but leaves the result in ``packet`` instead of returning a new array.
-    public mutating func writeDelete(_ key: ContactKey) throws(ProductionFailure) {
+    package mutating func writeDelete(_ key: ContactKey) throws(ProductionFailure) {
         writer.forget()
         let layout = try contactLayout
         try key.aor.check()
@@ -106,7 +106,7 @@ extension ReplicationProducer {
     }
 
     /// Like ``insert(_:)-(AoRRecord)``, but leaves the result in ``packet`` instead of returning a new array.
-    public mutating func writeInsert(_ record: AoRRecord) throws(ProductionFailure) {
+    package mutating func writeInsert(_ record: AoRRecord) throws(ProductionFailure) {
         writer.forget()
         let layout = try contactLayout
         var message = AoRInsert()
@@ -117,7 +117,7 @@ extension ReplicationProducer {
     }
 
     /// Like ``delete(_:)-(AddressOfRecord)``, but leaves the result in ``packet`` instead of returning a new array.
-    public mutating func writeDelete(_ aor: AddressOfRecord) throws(ProductionFailure) {
+    package mutating func writeDelete(_ aor: AddressOfRecord) throws(ProductionFailure) {
         writer.forget()
         let layout = try contactLayout
         try aor.check()

@@ -57,7 +57,7 @@ public struct ReplicationProducer: ~Copyable, Sendable {
     }
 
     /// Addresses the following packets to another node of the same cluster and release.
-    public mutating func readdress(to destination: Int32) throws(ProductionFailure) {
+    package mutating func readdress(to destination: Int32) throws(ProductionFailure) {
         var changed = routing
         changed.destination = destination
         try ReplicationProducer.check(changed)
@@ -65,12 +65,12 @@ public struct ReplicationProducer: ~Copyable, Sendable {
     }
 
     /// The packet that was written last; empty before the first packet and after an error.
-    public var packet: RawSpan {
+    package var packet: RawSpan {
         @_lifetime(borrow self)
         borrowing get { writer.bytes }
     }
 
-    public func copyPacket() -> [UInt8] { writer.copyBytes() }
+    package func copyPacket() -> [UInt8] { writer.copyBytes() }
 
     /// Returns ``packet`` as an array.
     @inline(always)
