@@ -17,7 +17,9 @@ ISOLATED = "unshare --mount --ipc --pid --fork --kill-child"
 
 class Agent:
     def __init__(self, name: str, folder: Path, program: Path, key: str) -> None:
-        service = yaml.safe_load((EXAMPLE / "compose.yaml").read_text())["services"][name]
+        services = yaml.safe_load((EXAMPLE / "compose.yaml").read_text())["services"]
+        service = services[name]
+        host = services[service.get("network_mode", name).removeprefix("service:")]
         self.name, self.root, self.user = name, folder / name, service.get("user", "65532")
         self.environment = {**service["environment"], "OPENSIPS_BIN_GOSSIP_KEYS": key, "STATE_DIRECTORY": "/data",
                             "PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/bin"}
@@ -25,7 +27,7 @@ class Agent:
         shell(f"""mkdir {self.root}; cd {self.root}; mkdir -p proc dev etc usr/local/bin; mkdir -m 777 data tmp
             cp -L --parents {libraries} /bin/sh .; cp {program} usr/local/bin; cp -r {EXAMPLE} etc/opensips
             ip netns add {name}; ip link add {name} master cluster up type veth peer name eth0 netns {name}
-            ip -n {name} address add {service["networks"]["cluster"]["ipv4_address"]}/24 dev eth0
+            ip -n {name} address add {host["networks"]["cluster"]["ipv4_address"]}/24 dev eth0
             ip -n {name} link set eth0 up; ip -n {name} link set lo up
             ip netns exec {name} sysctl net.ipv4.ip_nonlocal_bind=1""")
         self.process = self.run("agent")
