@@ -47,6 +47,11 @@ import Testing
         #expect(play([(down, 40), (nil, 10), (oneWay, 20)]) == ["0-39 node-down"])
     }
 
+    @Test func `an outage does not begin with the short one of another node`() {
+        let other = Self.finding("node-down", .init(node: 1))
+        #expect(play([(other, 3), (oneWay, 8), (down, 20)]) == ["11-30 node-down"])
+    }
+
     @Test func `a cause that shows late renames its trouble`() {
         #expect(play([(stall, 40), (down, 40)]) == ["0-79 stalled-link>node-down"])
     }

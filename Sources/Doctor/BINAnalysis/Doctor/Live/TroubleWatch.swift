@@ -19,6 +19,8 @@ package struct TroubleWatch: Sendable {
         /// The end of the latest calm before the trouble.
         fileprivate let calmEnd: CaptureTime?
         fileprivate var counts = false
+        /// The node that was down for a moment at the beginning of the trouble.
+        fileprivate var downNode: Int32?
 
         fileprivate var duration: Double { seen.seconds(since: since) }
     }
@@ -93,6 +95,10 @@ package struct TroubleWatch: Sendable {
         var trouble = trouble
         let cause = trouble.cause
         for former in gone where !former.counts && cause.replaces(former.cause) {
+            let downNode = former.downNode ?? (former.cause.isOf(.nodeDown) ? former.cause.place.node : nil)
+            // One server may fail while the link still recovers from the restart of another.
+            if cause.isOf(.nodeDown), let downNode, downNode != cause.place.node { continue }
+            trouble.downNode = downNode
             trouble.since = min(trouble.since, former.since)
             trouble.recovery = max(trouble.recovery, former.recovery)
         }
