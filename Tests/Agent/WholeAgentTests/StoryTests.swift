@@ -28,7 +28,7 @@ import Testing
             try await Player.play(["agents"], at: site)
             for number in 1...20 {
                 let contact = Contact(aor: "alice", uri: "sip:alice@198.51.100.\(number)", expiresIn: .seconds(3600))
-                await site.servers[1]?.perform { $0.register(contact) }
+                await site.servers[1]?.model.perform { $0.register(contact) }
             }
             try await Player.play(["wait 2"], at: site)
             let stories = try #require(try await site.agents[2]?.get("/v1/stories?aor=alice")?.first?["stories"]?.array)

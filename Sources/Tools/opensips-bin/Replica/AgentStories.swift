@@ -55,6 +55,8 @@ struct AgentStories {
     }
 
     var lines: [String] {
+        let events = events
+        let affected = Set(events.flatMap(\.changes).map { $0.plain("node") })
         let past = events.flatMap { event, changes in
             ["\(WallClock.local.text(Self.time(of: event), decimals: 3))  \(title(of: event))"] + changes.map(effect)
         }
@@ -62,7 +64,13 @@ struct AgentStories {
         let isCut = stories.contains { $0["cut"] == .bool(true) }
         let extent =
             isCut ? "earlier events are left out" : "the agents remember packets since \(WallClock.local.text(start))"
-        return [extent] + past + stories.flatMap(holdings) + verdicts
+        let unexplained = stories.filter {
+            $0["holds"]?.array?.isEmpty == false && !affected.contains($0.plain("node"))
+        }
+        let gaps = unexplained.map {
+            "node \($0.plain("node")) got it by a sync or before these events, so no effects are shown there"
+        }
+        return [extent] + past + stories.flatMap(holdings) + (past.isEmpty ? [] : gaps) + verdicts
     }
 
     private func title(of event: JSONValue) -> String {
@@ -79,6 +87,7 @@ struct AgentStories {
         let expiry = record["expires"]?.integer.map { $0 == 0 ? "never" : WallClock.local.text(secondsSinceEpoch: $0) }
         let parts = [
             record["contact"]?.string, record["fromUri"]?.string, record["toUri"]?.string,
+            record["variableName"]?.string.map { "\($0) = \(record["value"]?.text.prefix(80) ?? "")" },
             record["cseq"]?.integer.map { "CSeq \($0)" }, expiry.map { "expires \($0)" },
         ]
         return parts.compactMap(\.self).joined(separator: "  ")
