@@ -64,10 +64,12 @@ void osbin_free(osbin_task *task);
 /* Records. Results are valid until the next osbin_next() or osbin_free() of their task, and end with a zero byte. A path has
  * names and indices, such as "contact.aor" or "fields.chunks.0.contact". `length` may be NULL. */
 
-/* Returns the bytes of a text, or any other value as JSON; NULL if it is missing or null. The path "" gives the record. */
+/* Returns the bytes of a text, also of one that JSON shows as {"hex": …}, or any other value as JSON; NULL if it is missing or
+ * null. The path "" gives the record. */
 const char *osbin_text(osbin_task *task, int record, const char *path, size_t *length);
 
-/* Returns a number, the length of a list, or 1 and 0 for true and false; `fallback` for anything else. */
+/* Returns a whole number, the length of a list, or 1 and 0 for true and false; `fallback` for anything else, such as `time`.
+ * Cast an id to uint64_t. Ids are exact, so packets lack the command's members that repeat them, such as contactIdText. */
 int64_t osbin_integer(osbin_task *task, int record, const char *path, int64_t fallback);
 
 /* Returns the whole batch, one line of JSON per record. */

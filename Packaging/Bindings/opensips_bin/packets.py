@@ -63,6 +63,9 @@ class Decoder(Owner):
         is_default = release is None and framing is None
         options = None if is_default else as_json({"release": release, "framing": framing}).encode()
         self._handle = library.osbin_decoder_new(options)
+        if not is_default:
+            # The library reports wrong options with the first task.
+            self.feed(b"")
 
     def __del__(self) -> None:
         if self._handle:
@@ -74,7 +77,10 @@ class Decoder(Owner):
         return Packet._read(only_record(library.osbin_decode(self._handle, data, len(data))))
 
     def feed(self, data: bytes) -> list[Packet]:
-        """Returns the packets that the next bytes of a connection complete. After a DecodeError, close it."""
+        """Returns the packets that the next bytes of a connection complete.
+
+        A DecodeError has the whole packets before the fault in `packets`. After it, close the connection.
+        """
         data, packets = bytes(memoryview(data)), []
         try:
             for record in Task("feed", self._handle, data, len(data)):

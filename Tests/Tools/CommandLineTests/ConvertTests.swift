@@ -108,6 +108,12 @@ import Testing
         ("{", "expected a valid string"), ("[]", "the object has no capability"),
         (#"{"capability":"x"}"#, "the object has no type"),
         (#"{"capability":"x","type":1}"#, "is not declared"), (#"{"capability":"pua","type":1}"#, "the field presUri"),
+        (#"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1}}"#, "range, and is missing"),
+        (#"{"capability":"clusterer-internal","type":0,"layout":"X","fields":{}}"#, "has no layout 'X'"),
+        (
+            #"{"capability":"usrloc-contact-repl","type":1,"version":5,"routing":{"cluster":1,"source":1,"destination":2},"#
+                + #""fields":{"domain":"location","aor":"a","label":0,"nextClabel":0,"kv":{"a":[1]}}}"#, "the field kv"
+        ),
         (#"{"capability":"pua","type":1,"framing":"9"}"#, "there is no framing '9'"),
         (#"{"capability":"pua","type":1,"routing":{}}"#, "the routing lacks"),
         (

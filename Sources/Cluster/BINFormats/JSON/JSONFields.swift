@@ -93,7 +93,7 @@ package struct JSONFields: FieldSource {
     }
 
     package func bytes(_ name: String, _ meaning: Meaning) -> [UInt8]? {
-        guard let value = value(name, "a text of its length, or the form that inspect --json prints") else {
+        guard let value = value(name, "a text that is not too long, or the form that inspect --json prints") else {
             return nil
         }
         switch meaning {
@@ -138,7 +138,7 @@ package struct JSONFields: FieldSource {
         guard !members.isEmpty else { return [] }
         // Servers and our JSON writer use different escapes, so the map is written again in the servers' form.
         let bytes = Array(value.text.utf8)
-        return KeyValues(bytes.span.bytes).map { Array($0.text.utf8) } ?? bytes
+        return KeyValues(bytes.span.bytes).map { Array($0.text.utf8) }
     }
 
     private func variables(_ value: JSONValue, _ form: DialogText.Form) -> [UInt8]? {
@@ -155,7 +155,9 @@ package struct JSONFields: FieldSource {
             guard let bytes, (DialogText.Record.stringType...DialogText.Record.booleanType).contains(type) else {
                 return nil
             }
-            records.append(DialogText.Record(name: name, type: type, value: bytes))
+            let record = DialogText.Record(name: name, type: type, value: bytes)
+            guard record.isReadable else { return nil }
+            records.append(record)
         }
         return DialogText.write(records, form)
     }

@@ -134,12 +134,17 @@ package final class PacketComposer {
             guard catalogue.has(capability: identity.capability) else {
                 throw Failure("\(error); name its schema with --schema")
             }
+            var anyLayout = identity
+            anyLayout.layouts = []
+            if case .undeclared = error, !catalogue.messageNames(for: anyLayout).isEmpty {
+                throw Failure("this message has no layout '\(identity.layouts.joined(separator: "|").prefix(60))'")
+            }
             if case .noValue = error {
                 inner.notesFields = true
                 try? catalogue.compose(identity, from: fields, routing: routing, into: &writer)
             }
             guard let field = inner.latestField, error == .noValue(field: field.name) else { throw Failure("\(error)") }
-            let given = field.value.map { ", not \($0.text.prefix(40))" } ?? ""
+            let given = field.value.map { ", not \($0.text.prefix(40))" } ?? ", and is missing"
             throw Failure("\(error): it needs \(field.expected)\(given)")
         }
         return Composed(bytes: writer.copyBytes(), framing: identity.framing, origin: try members.origin())
