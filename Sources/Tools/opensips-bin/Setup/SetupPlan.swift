@@ -15,6 +15,7 @@ struct SetupPlan {
     private var restart: AgentRestart?
     private(set) var lines: [String] = []
     let keyPath: String
+    private(set) var hasNewKey = false
     /// Whether the packaged service uses the configuration file.
     let startsService: Bool
     /// Whether the file states that a script unlinks the loopback node.
@@ -46,7 +47,7 @@ struct SetupPlan {
         access = startsService ? survey.access : nil
         let lacksAccess = await access?.isGranted == false
         if lacksAccess, former.management.isEmpty { setup.management = setup.management ?? survey.unusualManagement }
-        let hasNewKey = try await planKey(options, survey)
+        hasNewKey = try await planKey(options, survey)
         let token = WholeFile(ClusterFile.resolve(former.agent.tokenFile ?? Installation.token, from: path))
         if !token.exists {
             setup.addsToken = true

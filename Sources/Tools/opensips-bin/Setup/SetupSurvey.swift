@@ -180,13 +180,15 @@ struct SetupSurvey {
             if facts.maySync { facts.calls = await JoinFacts.Calls(listedBy: server, in: ServerGroup()) }
             own.append(facts)
         }
-        let state =
-            JoinVerdict(own).objection.map { "At present, \($0)." }
-            ?? "This server is not at risk, but its peers are not checked."
-        var paragraphs = [
-            "A new node can make servers sync their dialogs, and delete calls. So the agents keep their loopback node down "
-                + "until that is harmless. On each server that shares dialogs, \(JoinVerdict.remedy). \(state)"
-        ]
+        let objection = JoinVerdict(own).objection
+        var paragraphs: [String] = []
+        if objection != nil || !missingRows.isEmpty {
+            let state =
+                objection.map { "At present, \($0)." } ?? "This server is not at risk, but its peers are not checked."
+            paragraphs.append(
+                "A new node can make servers sync their dialogs, and delete calls. So the agents keep their loopback node down "
+                    + "until that is harmless. On each server that shares dialogs, \(JoinVerdict.remedy). \(state)")
+        }
         let hazard = StopTraffic(server.clusters.values, examination?.settings).hazard(in: server.release)
         if let hazard, !isUnlinked(examination?.process) {
             paragraphs.append("The node will stay down, because \(hazard). To change that, \(StopTraffic.remedy).")
@@ -218,8 +220,9 @@ struct SetupSurvey {
             """
         var steps = plan.startsService ? [] : [start]
         if server != nil, options.keyFile == nil {
+            let hosts = plan.hasNewKey ? "each other host" : "each host that is not set up yet"
             steps.append(
-                "Copy \(plan.keyPath) to each other host\(setup.witness == nil ? "" : ", also to the witness"), and run there:\n"
+                "Copy \(plan.keyPath) to \(hosts)\(setup.witness == nil ? "" : ", also to the witness"), and run there:\n"
                     + "    \(commandForOthers)\nThen delete the copy. UDP and TCP port \(AgentSettings.defaultPort) must be open between the hosts."
             )
         }
