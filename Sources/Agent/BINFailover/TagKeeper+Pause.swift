@@ -34,7 +34,9 @@ extension TagKeeper {
         guard tag.lease != nil else { return }
         tags[index].lease = nil
         tags[index].handoverReason =
-            hasLostTag ? "its server has lost the tag during a pause" : "it stops during a pause"
+            hasLostTag
+            ? "its server has lost the tag during a pause"
+            : "it stops during a pause, which leaves the tag and its address on the server"
         actions.append(.giveUp(tag.name, for: nil))
     }
 }

@@ -59,7 +59,7 @@ import Testing
         #expect(try outlook(&pair).losses.contains { $0.contains("node 1 could not start") })
         #expect(pair.look().names == ["warning blocked-restart"])
         pair.hosts[1]?.localBindsOnly = [6]
-        #expect(try outlook(&pair).survivors.contains("each server's start as a backup") && pair.look().isEmpty)
+        #expect(try outlook(&pair).survivors.contains("the ability to restart a backup") && pair.look().isEmpty)
     }
 
     @Test func `pings that are switched off on the backup are a loss`() throws {

@@ -34,7 +34,8 @@ extension DiagnosticRule {
                 summary:
                     "The modules in use have \(Set(affected.flatMap(\.bugs)).count.counted("known bug")) in OpenSIPS "
                     + "\(releases.map(\.description).listed).",
-                effect: "Each can crash or hang a server, or lose data. None of them need have occurred.",
+                effect:
+                    "Such a bug can crash or hang a server, or lose data. This notice does not mean that one has occurred.",
                 evidence: evidence,
                 remedy: "\(upgrade ?? "No release has a fix yet.") The list has the fixes up to \(KnownBug.date).")
         ]

@@ -64,9 +64,9 @@ package struct TakeoverOutlook: Hashable, Sendable {
                 "the next backup: \(cluster.names(blocked)) could not start without the floating address (see ip_nonlocal_bind)"
             )
         } else if ids.allSatisfy({ cluster.live.examined[$0]?.latest.localBindsOnly != nil }) {
-            survivors.append("each server's start as a backup")
+            survivors.append("the ability to restart a backup")
         } else {
-            unchecked.append("each server's start as a backup")
+            unchecked.append("the ability to restart a backup")
         }
     }
 }
