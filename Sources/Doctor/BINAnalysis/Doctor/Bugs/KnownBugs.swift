@@ -7,10 +7,8 @@ extension DiagnosticRule {
     static let knownBugs: Self = Self(
         "known-bugs", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.advice],
         explanation: """
-            The release of a server has bugs that can crash it, hang it or lose data in a cluster. The evidence lists the bugs \
-            of the server's modules, from 3.2 on.
-
-            These bugs may not have occurred yet.
+            The release of a server has bugs that can crash it, hang it or lose data in a cluster. The evidence lists \
+            the bugs of the server's modules, for releases from 3.2 on.
 
             Upgrade to a release with the fixes.
             """

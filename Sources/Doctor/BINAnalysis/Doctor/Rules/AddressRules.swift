@@ -4,10 +4,11 @@ extension DiagnosticRule {
     package static let unreachableAddress: Self = Self(
         "unreachable-address", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            A floating address has stopped answering the SIP probes of a backup, although its owner passes its own checks.
+            A floating address has stopped answering the SIP probes of a backup, although the address's owner passes \
+            its own checks.
 
-            Either phones do not reach the owner, or they would not reach that backup. The agents cannot tell which, so the \
-            tag does not move.
+            Either phones do not reach the owner, or they would not reach that backup after a takeover. The agents \
+            cannot tell which, so they do not move the sharing tag.
 
             Check the firewalls and the network of both hosts. If phones are not served, move the tag.
             """
@@ -17,8 +18,8 @@ extension DiagnosticRule {
         "contested-address", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
         consequences: [.duplicateAddress],
         explanation: """
-            Something has removed a floating address from its owner, or added it to another host, and the agent has undone that. \
-            Three such changes within a minute are a warning.
+            Something has removed a floating address from its owner, or added it to another host, and the agent has \
+            undone that. After three such changes within a minute, the finding is a warning.
 
             At each change, the requests of phones can get lost for a moment.
 
@@ -31,9 +32,10 @@ extension DiagnosticRule {
         explanation: """
             A server has never answered the SIP probes of its agent, or has no UDP socket for them.
 
-            If its SIP workers get stuck, its sharing tags may not move.
+            If the server's SIP workers get stuck, the agent may not notice and move its sharing tags.
 
-            Let the routing script answer the OPTIONS requests of its own host, or switch the probes off with `sip: none`.
+            Let the routing script answer the OPTIONS requests from its own host, or switch the probes off with `sip: \
+            none`.
             """
     ) { _ in [] }
 }

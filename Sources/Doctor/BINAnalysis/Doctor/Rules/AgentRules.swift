@@ -7,7 +7,7 @@ extension DiagnosticRule {
         explanation: """
             An agent gets packets that none of its keys decrypts, and does not hear the agent of another server.
 
-            These agents neither compare nor heal each other's servers, and do not count each other's votes.
+            The two agents neither compare nor heal each other's servers, and do not count each other's votes.
 
             Copy the same key file to each host, and restart the agent whose file has changed.
             """
@@ -17,8 +17,8 @@ extension DiagnosticRule {
         "silent-agent", drain: .explainsOwnHost, takeover: .unaffected, summary: .plain, traits: [.linkEffect],
         consequences: [.healingStopped],
         explanation: """
-            A witness, or the agent of another server, has been silent for half a minute. It was stopped, it \
-            fails at each start, or a firewall drops its port.
+            A witness, or the agent of another server, has been silent for half a minute. It was stopped, it fails at \
+            each start, or a firewall blocks its port.
 
             The silent agent's server is not checked or healed, and the agent does not vote on sharing tags.
 
@@ -30,14 +30,15 @@ extension DiagnosticRule {
         "missing-loopback-node", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain,
         traits: [.ofEachAgent], consequences: [.healingStopped, .failoverStopped],
         explanation: """
-            An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The node \
-            has the wrong address family or scheme, another program has its port, or the server has disabled it. The agent \
-            also keeps the link down while a link could cause lost calls, or make a server of 4.0 hang.
+            An agent joins its own server as a node at a loopback address, but their link does not come up. This \
+            loopback node has the wrong address family or scheme, another program has its port, or the server has \
+            disabled it. The agent also keeps the link down while joining could make a server delete calls, or make \
+            OpenSIPS 4.0 hang at shutdown.
 
             The agent cannot heal its server, or take a sharing tag from it.
 
-            A server connects from its BIN socket. So the loopback node needs [::1] if that socket has an IPv6 address, and bins: \
-            if it uses TLS. `opensips-bin agent check` prints the URL that fits.
+            A server connects from its BIN socket, so the loopback node's URL must match that socket: [::1] for IPv6, \
+            and bins: for TLS. `opensips-bin agent check` prints the URL that fits.
             """
     ) { _ in [] }
 
@@ -49,7 +50,7 @@ extension DiagnosticRule {
             there. The agent tries three times, and then leaves the tag to another server for five minutes. If no server can \
             take the tag, the agent keeps it, and goes on trying.
 
-            The work of the command is missing on that host, such as the floating address.
+            That host lacks whatever the command sets up, such as the floating address.
 
             Check the name of the interface, or run the command by hand to see its error. The command must also succeed if its \
             work is already done, so write `ip addr replace` instead of `ip addr add`.
@@ -59,8 +60,8 @@ extension DiagnosticRule {
     package static let failedCheck: Self = Self(
         "failed-check", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .confidential, traits: [],
         explanation: """
-            A server does not answer the SIP probes of its agent, the interface of a floating address has lost its network, \
-            or the command `check` of the failover fails.
+            A server does not answer the SIP probes of its agent, the interface of a floating address has lost its \
+            network, or the failover's `check` command fails.
 
             The server's sharing tags move to a server that passes these checks. No tag moves to the failing server.
 
@@ -71,10 +72,11 @@ extension DiagnosticRule {
     package static let failoverStopped: Self = Self(
         "failover-stopped", drain: .explainsOwnHost, takeover: .hindersAll, summary: .plain, traits: [.ofEachAgent],
         explanation: """
-            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or the \
-            agents have different settings for the tags. A pause without an end also causes this finding after an hour.
+            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the \
+            tag, or the agents have different settings for the tags. Pausing failover without a time limit also causes \
+            this finding after an hour.
 
-            That server cannot take over after a failure.
+            The agent's server cannot take over after a failure.
 
             `opensips-bin agent check` names the missing step. Give all agents the same lines for `tags` and `failover`.
             """
@@ -83,8 +85,8 @@ extension DiagnosticRule {
     package static let healingStopped: Self = Self(
         "healing-stopped", drain: .explainsPeers, takeover: .unaffected, summary: .plain, traits: [.ofEachAgent],
         explanation: """
-            An agent is configured to heal, but does not. It has reached its limit of removals, cannot save its log, lacks \
-            the log of another server, or cannot heal this kind of cluster.
+            An agent is configured to heal, but does not. It has reached the limit on how many records it may remove, \
+            cannot save its log of changes, lacks the log of another server, or cannot heal this kind of cluster.
 
             The servers stay different after the next partition or restart.
 
@@ -96,12 +98,12 @@ extension DiagnosticRule {
         "mirror-stopped", drain: .explainsOwnHost, takeover: .unaffected, summary: .confidential,
         traits: [.ofEachAgent],
         explanation: """
-            An agent cannot open or write its mirror. Or the servers lack most of the stored contacts, so the mirror keeps \
-            these and differs from the servers.
+            An agent cannot open or write its mirror, the copy of the records in SQLite or Redis. Or the servers have \
+            lost most of the mirrored contacts, and the mirror keeps them on purpose.
 
             Programs that read the mirror get outdated records.
 
-            Fix the store. The agent then writes the missing changes by itself.
+            Fix the database. The agent then writes the missing changes by itself.
             """
     ) { _ in [] }
 
@@ -109,7 +111,8 @@ extension DiagnosticRule {
         "script-state-stopped", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .confidential,
         traits: [.ofEachAgent],
         explanation: """
-            An agent cannot copy the shared state into the cache of its server, or does not get the writes of the script.
+            An agent cannot copy the values that routing scripts share into its server's cache, or does not receive \
+            the values that the script writes.
 
             The routing script of that server reads outdated values, or none.
 
@@ -122,7 +125,7 @@ extension DiagnosticRule {
         explanation: """
             An agent cannot open one of its ports, its runtime folder, or the capture of the traffic.
 
-            The agent lacks the part that the finding names. Its other work goes on.
+            Only the function that the finding names stops.
 
             Fix the cause, such as another program that has the port. The agent tries again by itself.
             """
@@ -133,8 +136,9 @@ extension DiagnosticRule {
         explanation: """
             An agent cannot write one of its files, or has found one damaged. It renames a damaged file, and begins a new one.
 
-            Failover and healing go on. After its next restart, the agent lacks a part of its history, of its drains and \
-            silences, of its log of changes, or of its votes. It does not vote while it can neither write nor remove the file of its votes.
+            Failover and healing go on. After its next restart, the agent lacks a part of its history, of its drains \
+            and silences, of its log of changes, or of its votes. If the agent can neither write nor remove the file \
+            that records its votes, it stops voting.
 
             Make room on the disk, or make the folder writable. Delete a file whose name ends in .damaged once you no longer need it.
             """

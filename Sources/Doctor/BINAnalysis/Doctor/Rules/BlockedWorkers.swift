@@ -5,14 +5,14 @@ extension DiagnosticRule {
         "blocked-workers", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain,
         traits: [.ofServerItself], needsRestart: true, consequences: [.failedCheck],
         explanation: """
-            A server does not keep up with its SIP messages, or has stopped reading them. Either all workers of a socket \
-            are busy, or bytes keep waiting in a socket. Its links can stay up meanwhile.
+            A server does not keep up with its SIP messages, or has stopped reading them. Either all workers of a \
+            socket are busy, or unread bytes stay in a socket. The server's links can stay up meanwhile.
 
-            Phones and callers get late answers, or none. Mostly the workers wait for a database, DNS or an HTTP request in \
-            the routing script. A deadlock and too much traffic look alike.
+            Phones and callers get late answers, or none. Usually the workers wait for a database, DNS or an HTTP \
+            request in the routing script. A deadlock or too much traffic causes the same symptoms.
 
-            Move the traffic to another node, and find out what the workers wait for. Workers that are freed go on by \
-            themselves, so restart the server only if they stay blocked.
+            Move the traffic to another node, and find out what the workers wait for. Workers continue by themselves \
+            when the wait ends, so restart the server only if they stay blocked.
             """
     ) { cluster in
         cluster.live.examined.sorted { $0.key < $1.key }.compactMap { id, server in

@@ -15,8 +15,8 @@ extension DiagnosticRule {
             With three nodes or more, packets go through a third node that reaches both. Without such a node, both sides \
             continue alone: phones and calls differ, and a sharing tag can be active twice.
 
-            Repair the network. The link can need another minute to return. Unless agents heal, sync the contacts afterwards, \
-            because the nodes do not exchange missed changes by themselves.
+            Repair the network. The link can need another minute to return. Unless agents heal the servers, sync the \
+            contacts afterwards, because the nodes do not exchange missed changes by themselves.
             """
     ) { cluster in
         let broken = cluster.connections.keys.sorted().filter { pair in

@@ -10,10 +10,10 @@ extension DiagnosticRule {
         traits: [.blocksSyncs, .hasSeveralSources], needsAnswers: true,
         consequences: [.notSynced, .noSeed, .lostUpdates, .differentData],
         explanation: """
-            A capability was disabled on a running node. The node announced that it is no longer synced. Since then, it has \
-            neither asked for a sync nor sent data of that kind.
+            A capability was disabled on a running node. The node announced that the capability is no longer synced, \
+            and has since neither asked for a sync nor sent data for it.
 
-            The node also drops such data of the other nodes, while all links stay up.
+            The node also drops that capability's data from other nodes, although all links stay up.
 
             Enable the capability, and sync.
             """

@@ -9,9 +9,9 @@ extension DiagnosticRule {
         explanation: """
             A node does not replicate data that the others replicate.
 
-            The node drops the packets of this capability, and sends none.
+            The node drops the packets with these data, and sends none.
 
-            Set the replication parameter of the module on this node as on the others, and restart it.
+            Set the replication parameter of the module on this node as on the others, and restart the node.
             """
     ) { cluster in
         let nodes = cluster.ids.compactMap { cluster.nodes[$0] }.filter(\.hasAnnouncedAll)

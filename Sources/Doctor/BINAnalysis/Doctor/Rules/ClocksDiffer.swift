@@ -2,11 +2,11 @@ extension DiagnosticRule {
     static let clocksDiffer: Self = Self(
         "clocks-differ", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
         explanation: """
-            The clock of a node is wrong. Nodes send the expiry of phones and calls as a time of day, and nothing corrects \
-            differences between clocks. Each REGISTER and call shows the clock of its node.
+            Nodes send the expiry of phones and calls as a time of day, and nothing corrects differences between \
+            clocks.
 
-            If the clock is fast, the phones of the node stay too long on the others, and the phones of the others disappear \
-            too early on the node. If the clock is slow, the opposite happens.
+            If a node's clock is fast, its phones expire too late on the other nodes, and their phones expire too \
+            early on it. If the clock is slow, the opposite happens.
 
             Synchronise the clocks of all nodes.
             """

@@ -17,8 +17,8 @@ extension DiagnosticRule {
             The path between two nodes loses large packets, and passes small ones. A tunnel or VPN has a lower MTU than the \
             hosts assume, and the ICMP message that reports this MTU is dropped.
 
-            PINGs and single phones work. The first sync or large call then blocks the connection for good: TCP repeats one \
-            segment, although the receiver has acknowledged later ones.
+            PINGs and single registrations get through. The first large packet, from a sync or a call, blocks the \
+            connection for good: TCP keeps resending the lost segment.
 
             Lower the MTU on both hosts, or clamp the MSS at the tunnel.
             """
@@ -41,13 +41,13 @@ extension DiagnosticRule {
         "dropped-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [],
         consequences: linkRules,
         explanation: """
-            A host accepts the connections of a node, and closes each at once. The port belongs to a proxy without a server \
-            behind it, to another service, or to bins: where the URL says bin:. A server with too many connections also closes \
-            new ones.
+            A host accepts the connections of a node, and closes each at once. The port belongs to a proxy without a \
+            server behind it, to another service, or to a TLS listener (bins:) although the URL says bin:. A server \
+            with too many connections also closes new ones.
 
             The link never comes up, so the nodes do not exchange phones and calls.
 
-            Find out which program listens at the port, and compare it with the URL.
+            Find out which program listens at the port, and check the URL.
             """
     ) { cluster in
         cluster.failingPaths.compactMap { path, failure in
@@ -65,7 +65,8 @@ extension DiagnosticRule {
 
             A server ignores packets from an address that it does not list, so the link never comes up.
 
-            Give the peer the address from which the packets come, and forward the BIN port there. Or connect the nodes without NAT.
+            On the peer, list the address from which the packets come, and forward that address's BIN port to the \
+            node. Or connect the nodes without NAT.
             """
     ) { cluster in
         cluster.unansweredRoutes.compactMap { route in
@@ -103,8 +104,8 @@ extension DiagnosticRule {
         "failed-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
         needsAnswers: true, consequences: [.unansweredPing],
         explanation: """
-            Connections to a node fail for an unknown reason. They get no answer, are refused, or are answered after the \
-            client has given up or its PING has timed out. The rule needs no BIN packet.
+            Connections to a node fail for an unknown reason. The attempts get no answer, are refused, or are answered \
+            after the client has given up or its PING has timed out.
 
             The nodes do not exchange phones and calls.
 
@@ -125,8 +126,8 @@ extension DiagnosticRule {
 
             The link is not up, so the nodes do not exchange phones and calls directly.
 
-            The log of the receiver mostly says why it ignores the PINGs. Give that log to the doctor, or capture packets on \
-            the receiver.
+            The log of the receiver usually says why it ignores the PINGs. Give that log to the doctor, or capture \
+            packets on the receiver.
             """
     ) { cluster in
         // The rule two-addresses explains the PINGs to the address that a node does not use.

@@ -10,7 +10,7 @@ extension DiagnosticRule {
             Each node has all phones, but looks them up under its own form of the name. So it reaches only the phones that \
             registered on nodes with the same setting.
 
-            Set use_domain to the same value on all nodes, and restart those that change.
+            Set use_domain to the same value on all nodes, and restart the nodes that you changed.
             """
     ) { cluster in
         let nodes = cluster.ids.compactMap { cluster.nodes[$0] }

@@ -7,14 +7,14 @@ extension DiagnosticRule {
     package static let differentData: Self = Self(
         "different-data", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkEffect],
         explanation: """
-            A node lacks phones or calls that the others have, or keeps some that are gone elsewhere. A live diagnosis asks \
-            each node once for its data and compares them. The comparison skips records that changed meanwhile.
+            A node lacks phones or calls that the others have, or keeps some that are gone elsewhere.
 
             Data can differ although every link is up and every capability synced, because nodes never repeat a lost change.
 
-            `opensips-bin repair` shows what is safe to fix, and agents with `heal` prevent the difference. A sync is no \
-            remedy: it removes no phones, and revives those that have left. Do not delete what only one node has: it may be \
-            the only copy of a live phone or call. In a federation, sites normally have different phones.
+            `opensips-bin repair` shows what is safe to fix, and agents with `heal` prevent the difference. A sync is \
+            no remedy: it removes no phones, and restores phones that have unregistered. Do not delete what only one \
+            node has: it may be the only copy of a live phone or call. In a federation, sites normally have different \
+            phones.
             """
     ) { cluster in
         let compared = cluster.live.differences.filter { $0.end == nil }.map { difference -> Finding in

@@ -6,8 +6,7 @@ extension DiagnosticRule {
         "different-pipe-limits", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         needsRestart: true,
         explanation: """
-            Nodes have different limits for the same rate-limit pipe. They add up the calls of all nodes, but each compares \
-            the sum with its own limit.
+            Each node adds up the calls of all nodes in a rate-limit pipe, but compares the sum with its own limit.
 
             The node with the lower limit refuses calls that the others would take.
 

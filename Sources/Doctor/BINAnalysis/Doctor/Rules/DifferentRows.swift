@@ -5,14 +5,15 @@ extension DiagnosticRule {
     static let differentRows: Self = Self(
         "different-rows", drain: .explainsPeers, takeover: .hindersAll, summary: .confidential, traits: [.linkEffect],
         explanation: """
-            The servers list different gateways, call counts, pipes, cache keys, presence states, B2BUA calls or trunks, or have \
-            loaded routing tables of different sizes. A row counts if it has stayed different in three snapshots.
+            The servers list different gateways, call counts, pipes, cache keys, presence states, B2BUA calls or \
+            trunks, or have loaded routing tables of different sizes. An entry is reported if it differs in three \
+            snapshots.
 
-            Nodes send each change once, so a state that changed during a partition stays different. Rows from a table differ if \
-            each node has a table of its own.
+            Nodes send each change once, so a state that changed during a partition stays different. Entries that the \
+            servers load from a database can differ if each node has its own copy of the database table.
 
-            Set the state again on one node, which tells the others. If the difference stays, compare the tables and the \
-            settings of the module.
+            Set the entry's state again on one node, which replicates it. If the difference stays, compare the \
+            database tables and the settings of the module.
             """
     ) { cluster in
         cluster.live.lists.filter { !$0.differences.isEmpty && !cluster.differsOnlyByProbes($0) && cluster.matters($0) }

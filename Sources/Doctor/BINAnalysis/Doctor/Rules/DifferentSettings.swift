@@ -5,13 +5,16 @@ extension DiagnosticRule {
         "different-settings", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         needsRestart: true,
         explanation: """
-            Nodes differ in a setting that must be equal. Their configuration files show all such settings. Packets show the \
-            table and the socket of phones, whether a profile has values, the algorithm of a pipe, and the interval of counters.
+            Nodes differ in a setting that must be equal. Configuration files show all such settings. Packets show \
+            only some: the location table and socket of phones, whether a profile has values, the algorithm of a pipe, \
+            and the interval of counters.
 
-            A node drops phones of a table that its script does not name. A count without a value crashes a server whose \
-            profile has values. Counters that are sent too seldom expire between updates, so limits let too much pass.
+            A node drops phones of a table that its script does not name. If a profile has values on only some \
+            servers, a count without a value crashes those servers. Counters that are sent too seldom expire between \
+            updates, so limits let too much pass.
 
-            Compare the configurations, and restart the node that differs. Nothing shows which side is right.
+            Compare the configurations, and restart the node that differs. The doctor cannot tell which value is \
+            right.
             """
     ) { cluster in
         let guests = cluster.guests

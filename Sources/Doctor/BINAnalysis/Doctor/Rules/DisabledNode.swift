@@ -6,13 +6,13 @@ extension DiagnosticRule {
         consequences:
             linkRules + [.failedConnection, .unansweredPing, .missingLoopbackNode],
         explanation: """
-            A server that runs was disabled, with clusterer_set_status or by the column state of the table clusterer. Either \
-            another node lists the server as disabled, or it has disabled itself and calls all its links Down. With a table, \
-            the disabled state outlasts a restart.
+            A running server was disabled, with clusterer_set_status or by the column state of the table clusterer. \
+            Either another node lists the server as disabled, or the server has disabled itself and reports all its \
+            links as Down. With a table, the disabled state outlasts a restart.
 
             The nodes do not exchange phones and calls, although the network works.
 
-            Enable the node where it was disabled. Then fix the data that have come to differ.
+            Enable the node where it was disabled. Then repair the data that now differ.
             """
     ) { cluster in
         let servers = cluster.live.servers.sorted { $0.key < $1.key }

@@ -7,7 +7,8 @@ extension DiagnosticRule {
 
             The destination goes in and out of use on all nodes, even on nodes that reach it.
 
-            Let one node probe: use the same cluster_sharing_tag on all nodes. Or find out why one node gets no answers.
+            Let only one node probe: use the same cluster_sharing_tag on all nodes. Or find out why one node gets no \
+            answers.
             """
     ) { cluster in
         cluster.gateways.disputes.map { gateway, dispute in

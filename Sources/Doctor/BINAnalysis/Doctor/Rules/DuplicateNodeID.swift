@@ -6,9 +6,8 @@ extension DiagnosticRule {
         "duplicate-node-id", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
         traits: [.hasSeveralSources],
         explanation: """
-            Two servers have the same node id, often because a configuration or a virtual machine was copied. Both send \
-            PINGs with that id to the same node. Or a server sends PINGs to itself, because its table has its address \
-            under another id.
+            Two servers have the same node id, often because a configuration or a virtual machine was copied. Or a \
+            server sends PINGs to itself, because its clusterer table lists its address under another id.
 
             The other nodes answer only the server whose address they have for the id. The second server stays without links \
             and data, and its phones and calls are unknown elsewhere.

@@ -12,8 +12,8 @@ extension DiagnosticRule {
             A node stops answering for some seconds, again and again, and then continues. Its process did not restart. An \
             overloaded machine, the migration of a virtual machine, or slow storage can be the cause.
 
-            During each pause, the other nodes consider the node down. The node misses that period's changes of phones and \
-            calls, and its SIP users wait.
+            During each pause, the other nodes consider the node down. The node misses the changes to phones and calls \
+            made during the pause, and its SIP users wait.
 
             Find out why the machine stalls. Longer timeouts only hide the pauses.
             """

@@ -5,15 +5,15 @@ extension DiagnosticRule {
     static let foreignChanges: Self = Self(
         "foreign-changes", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
-            A node removes or changes phones that registered elsewhere, although no phone registers there. All nodes apply \
-            these changes, so their data are equal but wrong.
+            A node on which no phone registers removes or changes the phones of other nodes. All nodes apply these \
+            changes, so their data are equal but wrong.
 
-            Usually a backup pings phones behind NAT, and removes them for not answering. Such phones answer only the address \
-            at which they registered. The removed phones cannot be reached until they register again. An operator who removes \
-            phones by hand also causes this finding.
+            Usually a backup pings phones behind NAT. Such phones answer only the address at which they registered, so \
+            the backup gets no answer and removes them. The removed phones cannot be reached until they register \
+            again. An operator who removes phones by hand also causes this finding.
 
-            Let only the owner of a sharing tag ping: cluster_id and cluster_sharing_tag of nathelper, or pinging_mode "ownership" \
-            with a tag in save().
+            Let only the owner of a sharing tag ping: set cluster_id and cluster_sharing_tag of nathelper, or \
+            pinging_mode "ownership" with a tag in save().
             """
     ) { cluster in
         cluster.owners.found.map { node, seen in

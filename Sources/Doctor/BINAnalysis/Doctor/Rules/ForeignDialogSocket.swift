@@ -12,12 +12,12 @@ extension DiagnosticRule {
         "foreign-dialog-socket", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential,
         traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
-            Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless it has both sockets \
-            of the call.
+            Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless it has the \
+            sockets of both call legs.
 
             If a node fails, no other node can end or continue its calls.
 
-            Give the SIP socket the same tag on every node, or let the nodes share an address.
+            Give the SIP socket the same socket tag on every node, or let the nodes share an address.
             """
     ) { cluster in
         // Packets show which sockets calls use, and files which ones a node has. Both are about one fault.

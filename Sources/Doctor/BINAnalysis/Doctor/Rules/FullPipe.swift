@@ -4,11 +4,10 @@ extension DiagnosticRule {
     static let fullPipe: Self = Self(
         "full-pipe", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [.ofPast],
         explanation: """
-            A shared rate-limit pipe gets more requests than its limit allows, interval after interval. Packets do not state \
-            the interval, so the doctor infers it from how often the counts change.
+            A shared rate-limit pipe gets more requests than its limit allows, interval after interval.
 
-            Each node adds the counts of the others, and refused requests count too. If the others alone fill the pipe, a \
-            node refuses every request. If that holds for all nodes, almost nothing gets through.
+            Each node adds the other nodes' counts to its own, and refused requests count too. If the others alone \
+            fill the pipe, a node refuses every request. If that holds for all nodes, almost nothing gets through.
 
             Raise the limit, or give each node a pipe of its own with a share of the limit.
             """

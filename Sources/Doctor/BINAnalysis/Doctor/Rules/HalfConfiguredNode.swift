@@ -9,13 +9,14 @@ extension DiagnosticRule {
         traits: [.hasSeveralSources], needsAnswers: true,
         consequences: [.stuckLink, .missingLink, .notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
-            A node ignores a peer that it does not know or has disabled. This happens if each node has a table of its own, and \
-            a new node is missing in one table. From 3.2 on, servers with a database ignore nodes that are not in their table.
+            A node ignores a peer that it does not know or has disabled. This happens if each node has its own \
+            clusterer table, and a new node is missing from one of them. From 3.2 on, servers with a database ignore \
+            nodes that are not in their table.
 
             The two nodes do not exchange phones and calls.
 
-            Add the missing node to the table clusterer of the node that does not answer, and reload the table. If the row \
-            exists, check its URL: a capture of the BIN port alone does not show attempts to reach another port.
+            Add the missing node to the table clusterer of the node that does not answer, and reload the table. If the \
+            row exists, check its URL: answers sent to a wrong port do not appear in a capture of the BIN port.
             """
     ) { cluster in
         unlistedNodes(in: cluster) + ignoredNodes(in: cluster)

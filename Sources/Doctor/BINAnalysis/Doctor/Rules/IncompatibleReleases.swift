@@ -11,8 +11,8 @@ extension DiagnosticRule {
 
             `opensips-bin compat` lists what each pair of releases understands.
 
-            Run releases that understand each other. During an upgrade, agents that heal translate contacts and calls. Without \
-            agents, `opensips-bin relay` translates them.
+            Run releases that understand each other. During an upgrade, agents with `heal` translate contacts and \
+            calls. Without agents, `opensips-bin relay` translates them.
             """
     ) { cluster in
         // Agents that heal translate these, and report it if they cannot.

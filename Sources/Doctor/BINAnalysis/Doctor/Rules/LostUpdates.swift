@@ -10,10 +10,11 @@ extension DiagnosticRule {
             A node was cut off for a while and never got the changes of that time. Nodes send each change once, and only to \
             nodes that they reach.
 
-            All links and capabilities look healthy, but phones or calls are missing on the node, and ended ones remain.
+            All links and capabilities look healthy, but phones or calls are missing on the node, and removed phones \
+            and ended calls remain.
 
-            `opensips-bin repair` shows what is safe to fix, and agents with `heal` fix it by themselves. A sync is no remedy: \
-            it removes no phones, and revives those that have left.
+            `opensips-bin repair` shows what is safe to fix, and agents with `heal` fix it by themselves. A sync is no \
+            remedy: it removes no phones, and restores phones that have unregistered.
             """
     ) { cluster in
         let missed = Dictionary(

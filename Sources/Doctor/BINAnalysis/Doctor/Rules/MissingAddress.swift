@@ -11,8 +11,9 @@ extension DiagnosticRule {
             A sharing tag and its floating address are on different hosts, or no host has the address. OpenSIPS does not \
             couple tag and address: whatever moves the address, such as keepalived, must also activate the tag.
 
-            The owner of the tag sends pings and probes from an address that its host lacks. These requests fail, so the owner \
-            ends live calls, and marks working gateways as failed. The node with the address does none of this work.
+            The owner of the tag sends pings and probes from an address that its host lacks. These requests get no \
+            answer, so the owner ends live calls, and marks working gateways as failed. The node with the address \
+            sends no pings or probes.
 
             Activate the tag on the node that has the address. Let keepalived activate the tag in its notify_master script.
             """
@@ -136,11 +137,12 @@ extension DiagnosticRule {
     package static let duplicateAddress: Self = Self(
         "duplicate-address", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
         explanation: """
-            Two hosts have the same floating address on their network. Mostly keepalived is the master on both, because a \
-            firewall drops VRRP between them. A socket that is meant to be on all hosts needs the word anycast.
+            Two hosts have the same floating address on their network. Usually keepalived is the master on both, \
+            because a firewall drops VRRP between them. If all hosts are meant to have the address, declare its socket \
+            as anycast.
 
-            Each request goes to the host that a router has heard last. So requests reach a backup, whose answers and pings \
-            compete with those of the owner.
+            A router sends each request to the host that last announced the address. So some requests reach a backup, \
+            whose answers and pings compete with those of the owner.
 
             Remove the address from the host that does not have the sharing tag, and let VRRP pass.
             """

@@ -10,16 +10,14 @@ extension DiagnosticRule {
             .notSynced, .lostUpdates, .differentData, .noSeed, .failedConnection, .unansweredPing,
         ],
         explanation: """
-            Two nodes run, but have no link to each other. A member of the cluster sees this in the links that each node \
-            reports, and the management interface shows the link as "Probe" or "Down". A capture shows refused \
-            connections, or packets that go through a third node.
+            Two nodes run, but have no link to each other. The management interface shows the link as "Probe" or \
+            "Down". A capture shows refused connections, or packets that go through a third node.
 
-            With three nodes or more, packets go through a third node that reaches both. Without such a node, the two do not \
-            exchange phones and calls. Changes from the time in which the link broke are lost.
+            With three nodes or more, packets go through a third node that reaches both. Without such a node, the two \
+            do not exchange phones and calls. Changes made just as the link broke are lost.
 
-            The cause is a firewall, a wrong URL, a wrong cluster id, or a node that the other one does not know. A member \
-            cannot tell these causes apart, because it does not see the packets between two other nodes. A capture on one of \
-            the two nodes usually shows the cause.
+            The cause is a firewall, a wrong URL, a wrong cluster id, or a node that the other one does not know. A \
+            capture on one of the two nodes usually shows the cause.
             """
     ) { cluster in
         if let node = cluster.isolatedNode { return [isolation(of: node, in: cluster)] }

@@ -6,11 +6,12 @@ extension DiagnosticRule {
         "mute-node", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
         needsAnswers: true, consequences: [.missingLink, .lostUpdates, .notSynced, .noSeed],
         explanation: """
-            A node receives the packets of other nodes, but sends them nothing. Every node sends data or a PING on each link \
-            within its ping_interval. Busy peers send no PINGs themselves, so they still report the link as up.
+            A node receives the packets of other nodes, but sends them nothing. A peer notices the silence only when \
+            one of its PINGs gets no answer. A peer that has data to send sends no PINGs, so it still reports the link \
+            as up.
 
-            The node was disabled with clusterer_set_status or in its table, or the server hangs. A ping_interval above 20 \
-            seconds also causes this finding on a node without traffic.
+            The node was disabled with clusterer_set_status or in its clusterer table, or the server hangs. A \
+            ping_interval above 20 seconds also causes this finding on a node without traffic.
 
             The node drops the changes of the others, and they do not get its changes. Enable the node, and then sync the \
             contacts.

@@ -8,14 +8,14 @@ extension DiagnosticRule {
         "no-seed", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
         needsAnswers: true, consequences: [.notSynced, .differentData],
         explanation: """
-            No node is a seed, so none has complete data. A node that starts asks a node with complete data for a sync. If \
-            all nodes wait, none ever answers. Only a seed calls its own data complete after a few seconds.
+            A starting node waits for a sync from a node with complete data. Only a seed stops waiting after a few \
+            seconds, and declares its own data complete. No node is a seed, so all nodes wait forever.
 
             Nodes lack the phones and calls from before their start.
 
-            With the table clusterer, give the node with most data the flag "seed", and reload the table there. Without that \
-            table, a node gets the flag only by a restart. The restarted seed is empty, and a sync from it deletes the calls \
-            of all other nodes.
+            If you use the table clusterer, set the flag "seed" for the node with most data, and reload the table \
+            there. Without that table, setting the flag needs a restart. The restarted seed is empty, and a sync from \
+            it deletes the calls of all other nodes.
             """
     ) { cluster in
         let running = cluster.ids.compactMap { cluster.nodes[$0] }.filter { !$0.capabilities.isEmpty }

@@ -15,18 +15,19 @@ extension DiagnosticRule {
             .missingLoopbackNode, .healingStopped, .failoverStopped, .scriptStateStopped,
         ],
         explanation: """
-            Other nodes try to reach a node, but it shows no sign of life. If it refuses connections, it has stopped. Without \
-            a refusal, it may have stopped or be cut off.
+            Other nodes try to reach a node, but it shows no sign of life. If its host refuses connections, the node \
+            has stopped. Without a refusal, the node may have stopped or be cut off.
 
             Its phones cannot register and its calls lose their server. The other nodes keep copies of these phones and calls. \
             Sharing tags that were active on the node do not move by themselves.
 
             If the node has stopped, start it again. Until it is back, activate its sharing tags elsewhere.
 
-            A node that left for good also causes this finding. Remove such a node from the table clusterer, or from the \
-            settings of the others.
+            A node that left for good also causes this finding. Remove such a node from the table clusterer, or from \
+            the settings of the other nodes.
 
-            If nothing shows that the node ever ran as a server, it may have been a tool. The finding is then only a notice.
+            If nothing shows that the node ever ran as a server, it may have been a tool that joined the cluster. The \
+            finding is then only a notice.
             """
     ) { cluster in
         guard cluster.isolatedNode == nil else { return [] }

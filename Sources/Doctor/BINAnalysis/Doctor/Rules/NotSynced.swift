@@ -8,8 +8,8 @@ extension DiagnosticRule {
         "not-synced", drain: .explainsPeers, takeover: .hindersNamedServer, summary: .plain, traits: [.linkEffect],
         needsAnswers: true, consequences: [.differentData],
         explanation: """
-            A node has announced for a long time that its data are not complete, although another node could send them. Its \
-            sync was never requested, never answered, or failed.
+            A node has announced for a long time that its data are not complete, although another node could sync it. \
+            Its sync was never requested, never answered, or failed.
 
             Phones or calls from before the start of the node are missing there.
 

@@ -11,14 +11,14 @@ extension DiagnosticRule {
             .syncOverrun, .missingLink,
         ],
         explanation: """
-            Packets from one node to another do not arrive, although the opposite direction works. The usual cause is a \
-            firewall rule: nodes open a connection for each direction.
+            Packets from one node to another do not arrive, although the opposite direction works. The usual cause is \
+            a firewall rule that blocks one of the two connections: each direction has its own.
 
-            Neither node considers the link up, because PONGs are missing on one side and PINGs on the other. Changes of \
-            phones and calls are lost until both nodes notice. With three nodes or more, later changes go through another \
-            node.
+            Neither node considers the link up, because either its PING or the answering PONG is lost. Changes of \
+            phones and calls are lost until both nodes notice. With three nodes or more, later changes go through \
+            another node.
 
-            Let TCP pass from the first node to the BIN port of the second.
+            Let TCP pass from the node whose packets are lost to the other node's BIN port.
             """
     ) { cluster in
         var findings: [Finding] = []

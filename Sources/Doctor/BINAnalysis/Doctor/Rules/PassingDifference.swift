@@ -7,14 +7,15 @@ extension DiagnosticRule {
     package static let passingDifference: Self = Self(
         "passing-difference", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended \
-            on another server, and the server that serves the record keeps it until it expires. Or the probes of a gateway \
-            fail on some nodes only.
+            The servers have a difference that ends by itself, so the agents do not repair it. One server has removed \
+            a phone or call, but the server that handles this phone or call keeps it until it expires. Or the probes \
+            of a gateway fail on some nodes only.
 
             A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until the gateway \
             answers its probes.
 
-            Nothing needs to be done. To remove kept records now, name a node that lacks them in 'repair --right'.
+            Nothing needs to be done. To remove kept records now, run 'repair --right NODE' with a node that lacks \
+            them.
             """
     ) { cluster in
         cluster.live.differences.compactMap { leftovers($0, in: cluster) }

@@ -7,9 +7,9 @@ extension DiagnosticRule {
         traits: [.ofPast],
         consequences: [.differentData],
         explanation: """
-            A phone is called in the instant in which it registers, and disappears on all nodes. Its node sends the name of \
-            the phone and its contact in two packets. If another node looks the phone up in between, that node finds a name \
-            without a contact, considers the name a leftover, and removes it everywhere.
+            A phone is called in the instant in which it registers, and disappears on all nodes. Its node replicates \
+            the AoR and the contact in separate packets. If another node looks the phone up in between, that node \
+            finds an AoR without a contact, considers the AoR a leftover, and removes it everywhere.
 
             The phone cannot be reached until it registers again.
 

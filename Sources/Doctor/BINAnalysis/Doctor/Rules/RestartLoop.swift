@@ -5,13 +5,12 @@ extension DiagnosticRule {
         "restart-loop", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain, traits: [.ofPast],
         consequences: [.flappingNode, .lostUpdates],
         explanation: """
-            A server restarted three times within ten minutes. It probably crashes, and its service manager starts it again. \
-            Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime. Agents do not count \
-            the restarts of a drained server.
+            A server restarted three times within ten minutes. It probably crashes, and its service manager starts it \
+            again. Agents do not count the restarts of a drained server.
 
             At each restart, the server loses the requests in progress, and another node sends it all data.
 
-            Find the cause in its log or its core dump. A replicated packet can crash a server, too.
+            Find the cause in the server's log or core dump. A replicated packet can crash a server, too.
             """
     ) { cluster in
         cluster.ids.compactMap { id in

@@ -7,11 +7,11 @@ extension DiagnosticRule {
             .failedCheck, .missingLoopbackNode, .healingStopped, .failoverStopped, .scriptStateStopped,
         ],
         explanation: """
-            The management interface of a named server does not answer, or refuses the request. The server may have stopped, \
+            The management interface of a server does not answer, or refuses the request. The server may have stopped, \
             hang, or be busy with a long command.
 
-            The server's data and sharing tags are not checked. If no other server is named, nothing about the cluster is \
-            known.
+            The server's data and sharing tags are not checked. If no other server can be asked, nothing about the \
+            cluster is known.
 
             Look at the server. If it works, correct the address or the login.
             """

@@ -7,14 +7,15 @@ extension DiagnosticRule {
         "stuck-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
         needsAnswers: true, consequences: [.notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
-            A node does not take a link into use, although the other node answers. This happens if the PONG arrives before the \
-            server has noted its PING, mostly after a restart. The management interface shows the link as "Probe".
+            A node does not start using a link, although the other node answers. This happens if the PONG arrives \
+            before the node has recorded that it sent the PING, usually after a restart. The management interface \
+            shows the link as "Probe".
 
-            The node sends a PING that asks for the list of nodes, gets the PONG, and then sends nothing more of its own: no \
-            topology, no capabilities and no PING. It asks for no sync, so phones and calls from before its start are \
-            missing. Its own changes do not reach the other node.
+            After that PONG, the node sends nothing of its own: no topology, no capabilities and no PING. It asks for \
+            no sync, so phones and calls from before its start are missing. Its own changes do not reach the other \
+            node.
 
-            Disable and enable the node in the cluster.
+            Disable the node, and then enable it again.
             """
     ) { cluster in
         idleLinks(in: cluster) + oneSidedLinks(in: cluster)

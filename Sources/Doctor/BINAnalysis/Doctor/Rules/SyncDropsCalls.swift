@@ -6,8 +6,9 @@ extension DiagnosticRule {
         "sync-drops-calls", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         consequences: [.differentData],
         explanation: """
-            A running server synced its calls, and the sync lacked some of them. The server then deletes the missing calls \
-            that have no sharing tag. A server with a backup tag asks for such a sync whenever any node comes up.
+            A running server received a sync that lacked some of its calls. The server then deletes those calls, \
+            unless they have a sharing tag. A server that is the backup for a tag asks for such a sync whenever any \
+            node comes up.
 
             The deleted calls go on, but the server no longer finds them for a BYE, for accounting or for a time limit.
 

@@ -5,8 +5,8 @@ extension DiagnosticRule {
         "sync-overrun", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [], needsAnswers: true,
         needsRestart: true, consequences: [.notSynced, .lostUpdates],
         explanation: """
-            A sync has more packets than the new node can queue. From 4.0 on, a server closes the connection when a few \
-            hundred packets wait for its workers.
+            A sync has more packets than the receiving node can queue. From 4.0 on, a server closes the connection \
+            when a few hundred packets wait for its workers.
 
             The rest of the sync is lost, so the node lacks some phones or calls. The node does not repeat the sync by itself.
 

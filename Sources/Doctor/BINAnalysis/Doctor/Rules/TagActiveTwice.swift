@@ -5,11 +5,11 @@ extension DiagnosticRule {
         "tag-active-twice", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         consequences: [.missingAddress],
         explanation: """
-            A sharing tag is active on two nodes. The message by which one node took it did not reach the other.
+            A node activated a sharing tag, but its announcement did not reach the previous owner.
 
             Both nodes do the work of the tag: phones get two pings, and both may claim a shared address.
 
-            Activate the tag on the node that shall own it. The others then give it up.
+            Activate the tag on the node that shall own it. The other node then gives it up.
             """
     ) { cluster in
         twoOwners(in: cluster) + lostAnnouncements(in: cluster)

@@ -11,14 +11,15 @@ extension DiagnosticRule {
     static let lostConnections: Self = Self(
         "lost-connections", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
-            The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves these \
-            connections in a takeover. Among servers that are all active, each such phone has a connection with only one \
-            server. The doctor finds this through the agents, or with --mi for each server.
+            The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves \
+            these connections in a takeover. Among servers that are all active, each such phone is connected to only \
+            one server.
 
-            Phones that accept no connection, as behind NAT, cannot be called until they register again.
+            Phones that accept no incoming connection, such as those behind NAT, cannot be called until they register \
+            again.
 
-            Let such phones register often, or send keepalives. Active servers must pass calls for these phones to the server \
-            with the connection.
+            Make such phones register often or send keepalives. Active servers must pass calls for these phones to the \
+            server with the connection.
             """
     ) { cluster in
         let owners = cluster.live.servers.filter { $0.value.tags.values.contains(true) }.keys
@@ -74,7 +75,8 @@ extension DiagnosticRule {
         explanation: """
             A server listens at a floating address, but its host lacks the sysctl ip_nonlocal_bind.
 
-            The server cannot start while another host has the address. After a takeover, the pair has no backup.
+            The server cannot start while another host has the address. So after a takeover, it cannot return as the \
+            backup.
 
             Set the sysctl on each host.
             """

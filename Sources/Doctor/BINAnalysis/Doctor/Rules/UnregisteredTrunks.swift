@@ -5,11 +5,11 @@ extension DiagnosticRule {
     static let unregisteredTrunks: Self = Self(
         "unregistered-trunks", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
         explanation: """
-            A server has a sharing tag, but has not registered trunks of uac_registrant that have this tag.
+            A server owns a sharing tag, but has not registered trunks of uac_registrant that have this tag.
 
-            No other server registers these trunks, so calls from the provider fail. Without enable_clustering, no server ever \
-            registers them. After a tag has moved, the server waits for its next timer, and after a failed registration for \
-            the registration's whole lifetime.
+            No other server registers these trunks, so calls from the provider fail. Without enable_clustering, no \
+            server ever registers them. After a tag has moved, the new owner registers them only when its timer next \
+            fires. A failed registration is retried only after its whole lifetime.
 
             Set enable_clustering, and let failover move the tag: failover registers the trunks at once. If registration still \
             fails, check the credentials and the path to the provider.

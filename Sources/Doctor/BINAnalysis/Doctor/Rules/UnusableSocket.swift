@@ -7,12 +7,12 @@ extension DiagnosticRule {
         "unusable-socket", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .confidential,
         traits: [.blocksSyncs], needsRestart: true, consequences: [.foreignDialogSocket],
         explanation: """
-            Phones or calls use a SIP socket whose address and tag match no socket of a backup. Agents compare the socket of \
-            each record with the sockets of each server. Without agents, the doctor finds the phones behind NAT that a node \
-            stores without a socket.
+            Phones or calls use a SIP socket that a backup has neither under the same address nor under the same \
+            socket tag.
 
-            The backup refuses such calls, so they end when their node fails. The backup stores such phones without a socket, \
-            and after a takeover reaches them from another address or port. Phones behind NAT ignore those packets.
+            The backup refuses such calls, so they end when their node fails. The backup stores such phones without a \
+            socket, and after a takeover sends to them from another address or port. Phones behind NAT ignore those \
+            packets.
 
             Add the socket to the backup. If each node has an address of its own, give these sockets the same tag.
             """

@@ -5,9 +5,9 @@ extension DiagnosticRule {
     static let unreadableRecords: Self = Self(
         "unreadable-records", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            Variables, profiles or key/values are damaged, or have an unknown type.
+            The variables, profiles or key/values of a call or phone are damaged, or have an unknown type.
 
-            These values are passed on unchanged, but may not survive a takeover.
+            opensips-bin passes these values on unchanged, but they may not survive a takeover.
 
             If a later release of OpenSIPS wrote them, upgrade opensips-bin.
             """
@@ -32,7 +32,7 @@ extension DiagnosticRule {
         explanation: """
             A script copies a Boolean of `$json` into `$dlg_val`, and a server is older than 4.0.4.
 
-            That server loses the variable and all later ones.
+            In a replicated call, that server loses this variable and all variables after it.
 
             Upgrade the server, or store numbers instead of Booleans.
             """

@@ -12,7 +12,7 @@ extension DiagnosticRule {
         explanation: """
             A node sends packets with a cluster id that its peers do not know, so they ignore the node.
 
-            The node stays alone: it finds only its own phones, and the others do not find those phones.
+            The node finds only the phones that registered with it, and its peers do not find these phones.
 
             Give the node the cluster id of the others, for clusterer and for each module that replicates.
             """

@@ -11,11 +11,11 @@ extension DiagnosticRule {
         explanation: """
             A node has a wrong address or port for another running node.
 
-            A PONG goes to the configured address, not back to the sender of the PING. So the link never comes up on \
-            either side, and the two nodes do not exchange phones and calls.
+            The node sends both its PINGs and its PONGs to that wrong address. So neither node gets a PONG, the link \
+            never comes up, and the two nodes do not exchange phones and calls.
 
-            Correct the URL in the settings of the node that fails to connect: the parameter neighbor_node_info, or its row \
-            in the table clusterer.
+            Correct the URL in the settings of the node that fails to connect: the parameter neighbor_node_info, or \
+            the other node's row in the table clusterer.
             """
     ) { cluster in
         var findings = wrongPorts(in: cluster)
