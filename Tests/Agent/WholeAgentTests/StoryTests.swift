@@ -1,6 +1,8 @@
 import BINFormats
 import BINMessages
+import BINSimulation
 import ManagementProtocol
+import OpenSIPSBIN
 import Scheduling
 import Testing
 
