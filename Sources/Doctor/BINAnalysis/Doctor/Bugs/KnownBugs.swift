@@ -7,7 +7,7 @@ extension DiagnosticRule {
     static let knownBugs: Self = Self(
         "known-bugs", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.advice],
         explanation: """
-            The release of a server has bugs that can crash it, hang it or lose data in a cluster. The evidence lists \
+            A server's release has bugs that can cause crashes, hangs or data loss in a cluster. The evidence lists \
             the bugs of the server's modules, for releases from 3.2 on.
 
             Upgrade to a release with the fixes.

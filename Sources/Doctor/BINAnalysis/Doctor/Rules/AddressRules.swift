@@ -19,7 +19,7 @@ extension DiagnosticRule {
         consequences: [.duplicateAddress],
         explanation: """
             Something has removed a floating address from its owner, or added it to another host, and the agent has \
-            undone that. After three such changes within a minute, the finding is a warning.
+            undone the change. After three such changes within a minute, the finding is a warning.
 
             At each change, the requests of phones can get lost for a moment.
 
@@ -32,10 +32,10 @@ extension DiagnosticRule {
         explanation: """
             A server has never answered the SIP probes of its agent, or has no UDP socket for them.
 
-            If the server's SIP workers get stuck, the agent may not notice and move its sharing tags.
+            If the server's SIP workers get stuck, the agent may not notice, so the sharing tags may not move.
 
-            Let the routing script answer the OPTIONS requests from its own host, or switch the probes off with `sip: \
-            none`.
+            Let the routing script answer OPTIONS requests from the server's own host, or switch the probes off with \
+            `sip: none`.
             """
     ) { _ in [] }
 }

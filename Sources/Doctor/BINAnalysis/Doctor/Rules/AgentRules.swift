@@ -31,9 +31,9 @@ extension DiagnosticRule {
         traits: [.ofEachAgent], consequences: [.healingStopped, .failoverStopped],
         explanation: """
             An agent joins its own server as a node at a loopback address, but their link does not come up. This \
-            loopback node has the wrong address family or scheme, another program has its port, or the server has \
-            disabled it. The agent also keeps the link down while joining could make a server delete calls, or make \
-            OpenSIPS 4.0 hang at shutdown.
+            loopback node has the wrong address family or URL scheme, another program has its port, or the server has \
+            disabled the node. The agent also keeps the link down as long as joining could make a server delete calls, \
+            or make OpenSIPS 4.0 hang at shutdown.
 
             The agent cannot heal its server, or take a sharing tag from it.
 
@@ -50,10 +50,10 @@ extension DiagnosticRule {
             there. The agent tries three times, and then leaves the tag to another server for five minutes. If no server can \
             take the tag, the agent keeps it, and goes on trying.
 
-            That host lacks whatever the command sets up, such as the floating address.
+            The failing host lacks whatever the command sets up, such as the floating address.
 
-            Check the name of the interface, or run the command by hand to see its error. The command must also succeed if its \
-            work is already done, so write `ip addr replace` instead of `ip addr add`.
+            Check the network interface's name, or run the command by hand to see its error. The command must also \
+            succeed if its work is already done, so write `ip addr replace` instead of `ip addr add`.
             """
     ) { _ in [] }
 
@@ -72,9 +72,9 @@ extension DiagnosticRule {
     package static let failoverStopped: Self = Self(
         "failover-stopped", drain: .explainsOwnHost, takeover: .hindersAll, summary: .plain, traits: [.ofEachAgent],
         explanation: """
-            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the \
-            tag, or the agents have different settings for the tags. Pausing failover without a time limit also causes \
-            this finding after an hour.
+            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks a \
+            configured tag, or the agents have different settings for the tags. Pausing failover without a time limit \
+            also causes this finding after an hour.
 
             The agent's server cannot take over after a failure.
 
@@ -88,7 +88,7 @@ extension DiagnosticRule {
             An agent is configured to heal, but does not. It has reached the limit on how many records it may remove, \
             cannot save its log of changes, lacks the log of another server, or cannot heal this kind of cluster.
 
-            The servers stay different after the next partition or restart.
+            Differences from the next partition or restart will not be repaired.
 
             `opensips-bin agent check` prints the next step.
             """
@@ -98,8 +98,8 @@ extension DiagnosticRule {
         "mirror-stopped", drain: .explainsOwnHost, takeover: .unaffected, summary: .confidential,
         traits: [.ofEachAgent],
         explanation: """
-            An agent cannot open or write its mirror, the copy of the records in SQLite or Redis. Or the servers have \
-            lost most of the mirrored contacts, and the mirror keeps them on purpose.
+            An agent cannot open or write its mirror in SQLite or Redis. Or the servers have lost most of the mirrored \
+            contacts, and the mirror keeps them on purpose.
 
             Programs that read the mirror get outdated records.
 
@@ -111,8 +111,8 @@ extension DiagnosticRule {
         "script-state-stopped", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .confidential,
         traits: [.ofEachAgent],
         explanation: """
-            An agent cannot copy the values that routing scripts share into its server's cache, or does not receive \
-            the values that the script writes.
+            Routing scripts share values through the agents. An agent cannot copy these values into its server's \
+            cache, or does not receive those that its server's script writes.
 
             The routing script of that server reads outdated values, or none.
 
@@ -125,7 +125,7 @@ extension DiagnosticRule {
         explanation: """
             An agent cannot open one of its ports, its runtime folder, or the capture of the traffic.
 
-            Only the function that the finding names stops.
+            The finding names the one function that has stopped.
 
             Fix the cause, such as another program that has the port. The agent tries again by itself.
             """
@@ -134,7 +134,8 @@ extension DiagnosticRule {
     package static let storageFailure: Self = Self(
         "storage-failure", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
-            An agent cannot write one of its files, or has found one damaged. It renames a damaged file, and begins a new one.
+            An agent cannot write one of its files, or has found one damaged. The agent renames a damaged file, and \
+            begins a new one.
 
             Failover and healing go on. After its next restart, the agent lacks a part of its history, of its drains \
             and silences, of its log of changes, or of its votes. If the agent can neither write nor remove the file \

@@ -9,7 +9,7 @@ extension DiagnosticRule {
             .halfConfiguredNode, .stuckLink, .stalledLink, .lostUpdates, .notSynced, .missingLink,
         ],
         explanation: """
-            Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \
+            Two nodes run, but no packet passes between them in either direction. The network between them is broken, \
             or a firewall blocks it.
 
             With three nodes or more, packets go through a third node that reaches both. Without such a node, both sides \

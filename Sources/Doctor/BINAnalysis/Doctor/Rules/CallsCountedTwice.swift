@@ -6,8 +6,8 @@ extension DiagnosticRule {
     static let callsCountedTwice: Self = Self(
         "calls-counted-twice", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            Calls are replicated without a sharing tag, and are in a replicated profile. Each node counts its copy of a \
-            call as its own, and adds the counts of the others.
+            Calls are replicated without a sharing tag, and are in a replicated profile. Each node counts its copy of \
+            a call as its own, and adds the other nodes' counts.
 
             The profile counts each call once per node, so a limit on it refuses calls too early.
 

@@ -7,11 +7,11 @@ extension DiagnosticRule {
         "capability-missing", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
         traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
-            A node does not replicate data that the others replicate.
+            A node lacks a capability that the other nodes have.
 
-            The node drops the packets with these data, and sends none.
+            The node drops that capability's packets, and sends none.
 
-            Set the replication parameter of the module on this node as on the others, and restart the node.
+            Set the replication parameter of that capability's module as on the other nodes, and restart the node.
             """
     ) { cluster in
         let nodes = cluster.ids.compactMap { cluster.nodes[$0] }.filter(\.hasAnnouncedAll)

@@ -2,8 +2,8 @@ extension DiagnosticRule {
     static let clocksDiffer: Self = Self(
         "clocks-differ", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
         explanation: """
-            Nodes send the expiry of phones and calls as a time of day, and nothing corrects differences between \
-            clocks.
+            The nodes' clocks differ. Nodes send the expiry of phones and calls as a time of day, and nothing corrects \
+            for the difference.
 
             If a node's clock is fast, its phones expire too late on the other nodes, and their phones expire too \
             early on it. If the clock is slow, the opposite happens.

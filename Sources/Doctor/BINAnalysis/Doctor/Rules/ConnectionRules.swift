@@ -109,7 +109,8 @@ extension DiagnosticRule {
 
             The nodes do not exchange phones and calls.
 
-            Without an answer, look for a firewall or a host that is down. After a refusal, look at the server and its port.
+            If attempts get no answer, look for a firewall or a host that is down. If they are refused, check the \
+            server and its port.
             """
     ) { cluster in
         cluster.failingPaths.filter { path, _ in
@@ -126,7 +127,7 @@ extension DiagnosticRule {
 
             The link is not up, so the nodes do not exchange phones and calls directly.
 
-            The log of the receiver usually says why it ignores the PINGs. Give that log to the doctor, or capture \
+            The receiver's log usually says why that node ignores the PINGs. Give that log to the doctor, or capture \
             packets on the receiver.
             """
     ) { cluster in

@@ -7,7 +7,7 @@ extension DiagnosticRule {
     package static let differentData: Self = Self(
         "different-data", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkEffect],
         explanation: """
-            A node lacks phones or calls that the others have, or keeps some that are gone elsewhere.
+            A node lacks phones or calls that other nodes have, or keeps some that are gone elsewhere.
 
             Data can differ although every link is up and every capability synced, because nodes never repeat a lost change.
 

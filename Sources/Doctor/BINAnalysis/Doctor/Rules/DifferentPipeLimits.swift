@@ -6,9 +6,10 @@ extension DiagnosticRule {
         "different-pipe-limits", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         needsRestart: true,
         explanation: """
-            Each node adds up the calls of all nodes in a rate-limit pipe, but compares the sum with its own limit.
+            Nodes have different limits for one pipe. Each node adds up all nodes' calls, but compares the sum with \
+            its own limit.
 
-            The node with the lower limit refuses calls that the others would take.
+            The node with the lower limit refuses calls that other nodes would take.
 
             Use the same limit for the pipe on every node.
             """

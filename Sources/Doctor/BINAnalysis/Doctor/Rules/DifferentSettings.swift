@@ -9,9 +9,9 @@ extension DiagnosticRule {
             only some: the location table and socket of phones, whether a profile has values, the algorithm of a pipe, \
             and the interval of counters.
 
-            A node drops phones of a table that its script does not name. If a profile has values on only some \
-            servers, a count without a value crashes those servers. Counters that are sent too seldom expire between \
-            updates, so limits let too much pass.
+            A node drops phones whose location table its script does not name. If a profile has values on only some \
+            servers, those servers crash when they receive a count without a value. Counters that are sent too seldom \
+            expire between updates, so limits admit too much traffic.
 
             Compare the configurations, and restart the node that differs. The doctor cannot tell which value is \
             right.

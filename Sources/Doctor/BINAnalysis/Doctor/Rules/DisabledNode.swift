@@ -10,9 +10,9 @@ extension DiagnosticRule {
             Either another node lists the server as disabled, or the server has disabled itself and reports all its \
             links as Down. With a table, the disabled state outlasts a restart.
 
-            The nodes do not exchange phones and calls, although the network works.
+            The disabled server and its peers exchange no phones or calls, although the network works.
 
-            Enable the node where it was disabled. Then repair the data that now differ.
+            Enable the server on the node that disabled it. Then repair the data that now differ.
             """
     ) { cluster in
         let servers = cluster.live.servers.sorted { $0.key < $1.key }

@@ -2,8 +2,8 @@ extension DiagnosticRule {
     static let disputedGateway: Self = Self(
         "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [.ofPast],
         explanation: """
-            Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. Each \
-            node replicates its result, and so overrules the others.
+            Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different \
+            results. Each node replicates its result, and so overrules the other nodes.
 
             The destination goes in and out of use on all nodes, even on nodes that reach it.
 

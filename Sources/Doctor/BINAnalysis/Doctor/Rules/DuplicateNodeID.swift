@@ -9,10 +9,10 @@ extension DiagnosticRule {
             Two servers have the same node id, often because a configuration or a virtual machine was copied. Or a \
             server sends PINGs to itself, because its clusterer table lists its address under another id.
 
-            The other nodes answer only the server whose address they have for the id. The second server stays without links \
-            and data, and its phones and calls are unknown elsewhere.
+            The other nodes answer only the server whose address they have for the id. The second server has no links \
+            and receives no data, so its phones and calls are unknown elsewhere.
 
-            Give each server the my_node_id that the table has for its address.
+            Give each server the my_node_id that the clusterer table has for its address.
             """
     ) { cluster in
         cluster.sharedIDs.map { shared in

@@ -9,12 +9,13 @@ extension DiagnosticRule {
         consequences: [.differentData],
         explanation: """
             A seed has restarted, and found no donor within seed_fallback_interval, five seconds by default. The seed \
-            then declared its empty data complete, and never asked for a sync again. Usually its network or its links \
-            came up too late.
+            then declared its empty data complete, and never asked for a sync again. The usual cause is a network or \
+            link that came up too late.
 
             The seed lacks the phones and calls from before its start, and so does each node that syncs from the seed.
 
-            Sync the seed once. Raise seed_fallback_interval, so that the seed waits longer next time.
+            Sync the seed once from another node. Raise seed_fallback_interval, so that the seed waits longer next \
+            time.
             """
     ) { cluster in
         let lacking = Dictionary(grouping: cluster.live.differences.filter { !$0.missing.isEmpty }, by: \.node)

@@ -16,7 +16,7 @@ extension DiagnosticRule {
 
             The server still starts, and the feature works only on one node, or not at all.
 
-            Correct the named setting, and restart the server.
+            Correct the setting that the finding names, and restart the server.
             """
     ) { _ in [] }
 
@@ -35,7 +35,7 @@ extension DiagnosticRule {
     static let replicationError: Self = Self(
         "replication-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server has an error about replication that belongs to no other rule.
+            A server's log has an error about replication that belongs to no other rule.
 
             That server has failed to receive or send a change.
 
@@ -46,7 +46,7 @@ extension DiagnosticRule {
     static let serverCrash: Self = Self(
         "server-crash", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server shows that one of its processes has crashed, or was killed.
+            A server's log shows that one of its processes has crashed, or was killed.
 
             The whole server stops. It loses the phones and calls that no other node or database has.
 
@@ -57,22 +57,22 @@ extension DiagnosticRule {
     static let failedStart: Self = Self(
         "failed-start", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server shows that it failed to start, for example because of a syntax error or a port in use.
+            A server's log shows that it failed to start, for example because of a syntax error or a port in use.
 
             The server answers no SIP, and cannot take over from another node.
 
-            Correct what the first error names. 'opensips -C' checks the syntax without a start.
+            Fix the first error in the log. 'opensips -C' checks the syntax without starting the server.
             """
     ) { _ in [] }
 
     static let tlsFailure: Self = Self(
         "tls-failure", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server shows that a TLS connection has failed, or that a certificate cannot be loaded.
+            A server's log shows that a TLS connection has failed, or that a certificate cannot be loaded.
 
             If the connection is a cluster link (bins:), the nodes do not learn of each other's phones and calls. If \
             the log does not show such a link, the finding is a notice, because phones and scanners cause the same \
-            lines.
+            errors.
 
             Compare the certificates, the CAs and the TLS versions of both sides.
             """
@@ -81,7 +81,7 @@ extension DiagnosticRule {
     static let serverError: Self = Self(
         "server-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server has a known error unrelated to replication, such as a failed query or a full table of \
+            A server's log has a known error unrelated to replication, such as a failed query or a full table of \
             connections.
 
             A server with such an error may fail to serve both phones and other nodes.
@@ -91,8 +91,7 @@ extension DiagnosticRule {
     static let unexplainedError: Self = Self(
         "unexplained-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server has errors that the doctor does not know. The finding is a warning if a line is \
-            CRITICAL.
+            A server's log has errors that the doctor does not know. The finding is a warning if a line is CRITICAL.
 
             The effect of these errors is unknown.
 
@@ -103,10 +102,10 @@ extension DiagnosticRule {
     static let sipError: Self = Self(
         "sip-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
-            The log of a server has errors about individual SIP messages or connections, typically from phones or \
-            scanners.
+            A server's log has errors about individual SIP messages or connections, typically from phones or scanners.
 
-            Those requests or replies have failed. The lines say nothing about the cluster, so the finding is a notice.
+            The affected requests or replies have failed. These errors say nothing about the cluster, so the finding \
+            is a notice.
 
             If these errors are frequent, inspect the SIP messages of the phone or peer.
             """

@@ -8,11 +8,11 @@ extension DiagnosticRule {
             A node on which no phone registers removes or changes the phones of other nodes. All nodes apply these \
             changes, so their data are equal but wrong.
 
-            Usually a backup pings phones behind NAT. Such phones answer only the address at which they registered, so \
-            the backup gets no answer and removes them. The removed phones cannot be reached until they register \
-            again. An operator who removes phones by hand also causes this finding.
+            The usual cause is a backup that pings phones behind NAT. Such phones answer only the address at which \
+            they registered, so the backup gets no answer and removes them. The removed phones cannot be reached until \
+            they register again. An operator who removes phones by hand also causes this finding.
 
-            Let only the owner of a sharing tag ping: set cluster_id and cluster_sharing_tag of nathelper, or \
+            Let only a sharing tag's owner ping phones: set cluster_id and cluster_sharing_tag of nathelper, or \
             pinging_mode "ownership" with a tag in save().
             """
     ) { cluster in

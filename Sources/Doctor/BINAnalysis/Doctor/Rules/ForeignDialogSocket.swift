@@ -12,8 +12,8 @@ extension DiagnosticRule {
         "foreign-dialog-socket", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential,
         traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
-            Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless it has the \
-            sockets of both call legs.
+            A node's calls use SIP sockets that the other nodes lack. A node refuses a replicated call unless it has \
+            the sockets of both call legs.
 
             If a node fails, no other node can end or continue its calls.
 

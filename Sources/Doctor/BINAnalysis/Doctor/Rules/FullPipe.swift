@@ -6,8 +6,9 @@ extension DiagnosticRule {
         explanation: """
             A shared rate-limit pipe gets more requests than its limit allows, interval after interval.
 
-            Each node adds the other nodes' counts to its own, and refused requests count too. If the others alone \
-            fill the pipe, a node refuses every request. If that holds for all nodes, almost nothing gets through.
+            Each node adds the other nodes' counts to its own, and refused requests count too. If the counts of the \
+            other nodes already reach a node's limit, that node refuses every request. If that holds for all nodes, \
+            almost nothing gets through.
 
             Raise the limit, or give each node a pipe of its own with a share of the limit.
             """

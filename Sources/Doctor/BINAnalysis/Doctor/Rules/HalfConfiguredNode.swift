@@ -10,8 +10,8 @@ extension DiagnosticRule {
         consequences: [.stuckLink, .missingLink, .notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
             A node ignores a peer that it does not know or has disabled. This happens if each node has its own \
-            clusterer table, and a new node is missing from one of them. From 3.2 on, servers with a database ignore \
-            nodes that are not in their table.
+            clusterer table, and a new node is missing from one of these tables. From 3.2 on, servers with a database \
+            ignore nodes that are not in their table.
 
             The two nodes do not exchange phones and calls.
 

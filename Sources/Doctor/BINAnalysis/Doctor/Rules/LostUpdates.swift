@@ -7,8 +7,8 @@ extension DiagnosticRule {
         "lost-updates", drain: .explainsPeers, takeover: .hindersAll, summary: .confidential, traits: [.linkEffect],
         needsAnswers: true,
         explanation: """
-            A node was cut off for a while and never got the changes of that time. Nodes send each change once, and only to \
-            nodes that they reach.
+            A node was cut off for a while and never got the changes made meanwhile. Nodes send each change once, and \
+            only to nodes that they reach.
 
             All links and capabilities look healthy, but phones or calls are missing on the node, and removed phones \
             and ended calls remain.

@@ -11,9 +11,9 @@ extension DiagnosticRule {
             A sharing tag and its floating address are on different hosts, or no host has the address. OpenSIPS does not \
             couple tag and address: whatever moves the address, such as keepalived, must also activate the tag.
 
-            The owner of the tag sends pings and probes from an address that its host lacks. These requests get no \
-            answer, so the owner ends live calls, and marks working gateways as failed. The node with the address \
-            sends no pings or probes.
+            The tag's owner sends pings and probes from an address that its host lacks. These requests get no answer, \
+            so the owner ends live calls, and marks working gateways as failed. The node with the address sends no \
+            pings or probes.
 
             Activate the tag on the node that has the address. Let keepalived activate the tag in its notify_master script.
             """
@@ -137,8 +137,8 @@ extension DiagnosticRule {
     package static let duplicateAddress: Self = Self(
         "duplicate-address", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
         explanation: """
-            Two hosts have the same floating address on their network. Usually keepalived is the master on both, \
-            because a firewall drops VRRP between them. If all hosts are meant to have the address, declare its socket \
+            Two hosts have the same floating address on their network. The usual cause is a firewall that drops VRRP, \
+            so keepalived becomes master on both hosts. If all hosts are meant to have the address, declare its socket \
             as anycast.
 
             A router sends each request to the host that last announced the address. So some requests reach a backup, \

@@ -10,10 +10,10 @@ extension DiagnosticRule {
             one of its PINGs gets no answer. A peer that has data to send sends no PINGs, so it still reports the link \
             as up.
 
-            The node was disabled with clusterer_set_status or in its clusterer table, or the server hangs. A \
-            ping_interval above 20 seconds also causes this finding on a node without traffic.
+            The mute node hangs, or was disabled with clusterer_set_status or in its clusterer table. A ping_interval \
+            above 20 seconds also causes this finding on a node without traffic.
 
-            The node drops the changes of the others, and they do not get its changes. Enable the node, and then sync the \
+            The node drops its peers' changes, and they do not get its changes. Enable the node, and then sync the \
             contacts.
             """
     ) { cluster in

@@ -18,8 +18,8 @@ extension DiagnosticRule {
             Other nodes try to reach a node, but it shows no sign of life. If its host refuses connections, the node \
             has stopped. Without a refusal, the node may have stopped or be cut off.
 
-            Its phones cannot register and its calls lose their server. The other nodes keep copies of these phones and calls. \
-            Sharing tags that were active on the node do not move by themselves.
+            The node's phones cannot register, and its calls lose their server. The other nodes keep copies of these \
+            phones and calls. Sharing tags that were active on the node do not move by themselves.
 
             If the node has stopped, start it again. Until it is back, activate its sharing tags elsewhere.
 

@@ -11,9 +11,9 @@ extension DiagnosticRule {
             A node has announced for a long time that its data are not complete, although another node could sync it. \
             Its sync was never requested, never answered, or failed.
 
-            Phones or calls from before the start of the node are missing there.
+            The node lacks phones or calls from before its start.
 
-            Request a sync by hand. If it fails again, look for errors in the log of both nodes.
+            Request a sync by hand. If it fails again, look for errors in the logs of that node and its donor.
             """
     ) { cluster in
         cluster.ids.flatMap { id in

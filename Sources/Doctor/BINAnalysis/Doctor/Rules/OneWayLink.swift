@@ -11,8 +11,8 @@ extension DiagnosticRule {
             .syncOverrun, .missingLink,
         ],
         explanation: """
-            Packets from one node to another do not arrive, although the opposite direction works. The usual cause is \
-            a firewall rule that blocks one of the two connections: each direction has its own.
+            Packets from one node to another do not arrive, although the opposite direction works. Each direction has \
+            its own connection, and the usual cause is a firewall that blocks one of them.
 
             Neither node considers the link up, because either its PING or the answering PONG is lost. Changes of \
             phones and calls are lost until both nodes notice. With three nodes or more, later changes go through \

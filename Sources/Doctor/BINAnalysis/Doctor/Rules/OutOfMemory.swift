@@ -8,7 +8,7 @@ extension DiagnosticRule {
         explanation: """
             The shared memory of a server is used up, or nearly so. Its links stay up, and its capabilities stay synced.
 
-            The server drops the phones and calls that it is sent, and fails requests. A sync cannot help.
+            The server drops the phones and calls that it receives, and fails requests. A sync cannot help.
 
             Find what fills the memory, such as a local cache or a leak. Then restart the server with a larger -m.
             """

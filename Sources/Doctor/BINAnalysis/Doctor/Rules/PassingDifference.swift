@@ -8,11 +8,11 @@ extension DiagnosticRule {
         "passing-difference", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The servers have a difference that ends by itself, so the agents do not repair it. One server has removed \
-            a phone or call, but the server that handles this phone or call keeps it until it expires. Or the probes \
+            a phone or call, but another server, which handles that record, keeps it until it expires. Or the probes \
             of a gateway fail on some nodes only.
 
-            A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until the gateway \
-            answers its probes.
+            A kept call counts against limits, and can be billed until its timeout. A node whose probes fail avoids \
+            the gateway until the gateway answers again.
 
             Nothing needs to be done. To remove kept records now, run 'repair --right NODE' with a node that lacks \
             them.

@@ -7,7 +7,7 @@ extension DiagnosticRule {
         traits: [.ofPast],
         consequences: [.differentData],
         explanation: """
-            A phone is called in the instant in which it registers, and disappears on all nodes. Its node replicates \
+            A phone disappears from all nodes because it is called just as it registers. The phone's node replicates \
             the AoR and the contact in separate packets. If another node looks the phone up in between, that node \
             finds an AoR without a contact, considers the AoR a leftover, and removes it everywhere.
 

@@ -7,8 +7,8 @@ extension DiagnosticRule {
             .failedCheck, .missingLoopbackNode, .healingStopped, .failoverStopped, .scriptStateStopped,
         ],
         explanation: """
-            The management interface of a server does not answer, or refuses the request. The server may have stopped, \
-            hang, or be busy with a long command.
+            The management interface of a server does not answer, or refuses requests. The server may be stopped, \
+            hung, or busy with a long command.
 
             The server's data and sharing tags are not checked. If no other server can be asked, nothing about the \
             cluster is known.

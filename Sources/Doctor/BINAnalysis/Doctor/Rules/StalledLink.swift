@@ -7,9 +7,9 @@ extension DiagnosticRule {
         needsAnswers: true,
         consequences: [.halfConfiguredNode, .stuckLink, .lostUpdates, .notSynced, .differentData],
         explanation: """
-            Two nodes report their link as up, but no data get through. A server notices such a fault only when a PING \
-            gets no answer, and it sends no PINGs while it has data to send. The cause is a firewall, a broken \
-            network, or a server that hangs.
+            Two nodes report their link as up, but no data get through. The cause is a firewall, a broken network, or \
+            a server that hangs. A server notices such a fault only when a PING gets no answer, and it sends no PINGs \
+            while it has data to send.
 
             The signs are bytes that TCP cannot deliver, a link that is silent while its sender replicates to other \
             nodes, or a node that sends nothing for 15 seconds. A ping_interval above 15 seconds can also cause that \

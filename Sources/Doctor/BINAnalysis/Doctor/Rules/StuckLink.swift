@@ -7,7 +7,7 @@ extension DiagnosticRule {
         "stuck-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
         needsAnswers: true, consequences: [.notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
-            A node does not start using a link, although the other node answers. This happens if the PONG arrives \
+            A node does not start using a link, although its peer answers PINGs. This happens if the PONG arrives \
             before the node has recorded that it sent the PING, usually after a restart. The management interface \
             shows the link as "Probe".
 
@@ -15,7 +15,7 @@ extension DiagnosticRule {
             no sync, so phones and calls from before its start are missing. Its own changes do not reach the other \
             node.
 
-            Disable the node, and then enable it again.
+            Disable the stuck node, and then enable it again.
             """
     ) { cluster in
         idleLinks(in: cluster) + oneSidedLinks(in: cluster)

@@ -7,8 +7,8 @@ extension DiagnosticRule {
         "tag-active-nowhere", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofEachAgent],
         consequences: [.missingAddress],
         explanation: """
-            Either no node ever activated the sharing tag, or two nodes activated it simultaneously. In that case, \
-            each node gave the tag up when it got the other's announcement.
+            A sharing tag has no owner. Either no node ever activated it, or two nodes did so simultaneously, and each \
+            gave the tag up when it got the other's announcement.
 
             No node does the work of the tag: pinging phones, expiring calls, answering for a shared address.
 

@@ -7,7 +7,7 @@ extension DiagnosticRule {
         explanation: """
             A node activated a sharing tag, but its announcement did not reach the previous owner.
 
-            Both nodes do the work of the tag: phones get two pings, and both may claim a shared address.
+            Both nodes do the tag's work: they both ping phones, and may both claim a shared address.
 
             Activate the tag on the node that shall own it. The other node then gives it up.
             """

@@ -12,8 +12,8 @@ extension DiagnosticRule {
         "lost-connections", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
             The owner of the sharing tags lacks the connections of phones on TCP, TLS or WebSocket. No setting moves \
-            these connections in a takeover. Among servers that are all active, each such phone is connected to only \
-            one server.
+            these connections in a takeover. If all servers are active, each such phone is connected to only one of \
+            them.
 
             Phones that accept no incoming connection, such as those behind NAT, cannot be called until they register \
             again.

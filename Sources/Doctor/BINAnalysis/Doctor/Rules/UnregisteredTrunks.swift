@@ -5,11 +5,12 @@ extension DiagnosticRule {
     static let unregisteredTrunks: Self = Self(
         "unregistered-trunks", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
         explanation: """
-            A server owns a sharing tag, but has not registered trunks of uac_registrant that have this tag.
+            A server owns a sharing tag, but has not registered that tag's trunks (module uac_registrant).
 
-            No other server registers these trunks, so calls from the provider fail. Without enable_clustering, no \
-            server ever registers them. After a tag has moved, the new owner registers them only when its timer next \
-            fires. A failed registration is retried only after its whole lifetime.
+            No other server registers these trunks, so calls from the provider fail. Without the parameter \
+            enable_clustering, no server ever registers them. After a tag has moved, the new owner registers them only \
+            when its timer next fires. A server retries a failed registration only after the registration's whole \
+            lifetime.
 
             Set enable_clustering, and let failover move the tag: failover registers the trunks at once. If registration still \
             fails, check the credentials and the path to the provider.

@@ -7,8 +7,7 @@ extension DiagnosticRule {
         "unusable-socket", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .confidential,
         traits: [.blocksSyncs], needsRestart: true, consequences: [.foreignDialogSocket],
         explanation: """
-            Phones or calls use a SIP socket that a backup has neither under the same address nor under the same \
-            socket tag.
+            Phones or calls use a SIP socket, but a backup has no socket with the same address or socket tag.
 
             The backup refuses such calls, so they end when their node fails. The backup stores such phones without a \
             socket, and after a takeover sends to them from another address or port. Phones behind NAT ignore those \

@@ -32,7 +32,7 @@ extension DiagnosticRule {
         explanation: """
             A script copies a Boolean of `$json` into `$dlg_val`, and a server is older than 4.0.4.
 
-            In a replicated call, that server loses this variable and all variables after it.
+            In a replicated call, that server loses the Boolean variable and all variables after it.
 
             Upgrade the server, or store numbers instead of Booleans.
             """

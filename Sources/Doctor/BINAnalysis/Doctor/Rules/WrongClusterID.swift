@@ -14,7 +14,7 @@ extension DiagnosticRule {
 
             The node finds only the phones that registered with it, and its peers do not find these phones.
 
-            Give the node the cluster id of the others, for clusterer and for each module that replicates.
+            Give the node its peers' cluster id, for clusterer and for each module that replicates.
             """
     ) { cluster in
         // A node without any sign of life counts as the earlier one.
