@@ -104,8 +104,7 @@ extension DiagnosticRule {
         "failed-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
         needsAnswers: true, consequences: [.unansweredPing],
         explanation: """
-            Connections to a node fail for an unknown reason. The attempts get no answer, are refused, or are answered \
-            after the client has given up or its PING has timed out.
+            Connections to a node fail for an unknown reason. Each attempt gets no answer, is refused, or is answered too late.
 
             The nodes do not exchange phones and calls.
 
