@@ -1,7 +1,8 @@
 /// The 64-bit FNV-1a hash: fast and the same on every machine. It is not secure: an attacker can construct collisions.
+@usableFromInline
 package struct FNVHash {
     /// The hash of everything combined so far.
-    package private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
+    @usableFromInline package var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
     package init() {}
 
@@ -11,7 +12,7 @@ package struct FNVHash {
         for byte in bytes { combine(byte: byte) }
     }
 
-    @inline(__always)
+    @inlinable @inline(__always)
     package mutating func combine(byte: UInt8) { value = (value ^ UInt64(byte)) &* FNVHash.prime }
 
     /// Adds a 64-bit word in one step. This is faster than adding its eight bytes, but gives a different hash.
@@ -22,7 +23,7 @@ package struct FNVHash {
         value ^= value >> 32
     }
 
-    private static let prime: UInt64 = 0x0000_0100_0000_01B3
+    @inlinable static var prime: UInt64 { 0x0000_0100_0000_01B3 }
 
     package static func hash32(_ bytes: some Sequence<UInt8>) -> UInt32 {
         bytes.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
