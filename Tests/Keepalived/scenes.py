@@ -408,6 +408,10 @@ def stray(pair: Pair, host: Host) -> Steps:
 
 @scene("owner in the wrong VLAN", SEPARATE, window=20)
 def wrong_vlan(pair: Pair) -> Steps:
+    # A former backup still lists the floating address as a neighbour.
+    mac = pair.backup.mac(pair.interface)
+    pair.owner.network(f"ip neighbour replace {pair.address} lladdr {mac} dev {pair.interface} nud reachable")
+    sleep(2)
     yield from stray(pair, pair.owner)
 
 

@@ -111,7 +111,11 @@ package struct NeighbourWatch: Sendable {
         isCutOff = asked.count > 1 && askedAt.map { $0.advanced(by: Self.timeout) <= now } == true
         // Neighbours that have left for good must not keep the others from being asked.
         if isCutOff { asked = Array(asked.prefix(Self.mostAsked / 2)) }
-        asked = Array((asked + neighbours.map(\.address).filter { !asked.contains($0) }).prefix(Self.mostAsked))
+        // The system forgets a silent neighbour after three seconds, and the report of another host can come later.
+        for neighbour in neighbours.map(\.address) + (needsAnswer ? pings.pinged : [])
+        where asked.count < Self.mostAsked && !asked.contains(neighbour) {
+            asked.append(neighbour)
+        }
         return asked
     }
 }

@@ -29,6 +29,9 @@ struct PingRecord: Sendable {
         echoes[neighbour] = now
     }
 
+    /// The neighbours that were pinged lately, the latest first.
+    var pinged: [IPAddress] { sent.sorted { $1.value < $0.value }.map(\.key) }
+
     mutating func forget(_ neighbour: IPAddress) { echoes[neighbour] = nil }
 
     /// Returns when the latest ping with an echo was sent.

@@ -88,6 +88,16 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
         #expect(!isCutOff(echoesBefore: true, echoesNow: false, seconds: 125))
     }
 
+    @Test func `a late doubt asks the neighbours that the system has forgotten`() {
+        var watch = NeighbourWatch()
+        _ = watch.sample([router, backup], at: time(0))
+        for now in (8..<12).map({ time($0 * 500) })
+        where watch.needsNeighbours(of: interface(), isOwner: true, isDoubted: true, at: now) {
+            #expect(Set(watch.take([], at: now)) == [router, backup])
+        }
+        #expect(watch.isCutOff)
+    }
+
     @Test func `a large network gets few pings`() {
         var watch = NeighbourWatch()
         let pinged = (0..<30).flatMap { second in

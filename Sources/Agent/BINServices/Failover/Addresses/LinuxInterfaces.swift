@@ -101,8 +101,12 @@ struct LinuxInterfaces: HostInterfaces {
 
     func neighbours(of floating: TagAddress) throws(SystemError) -> [NeighbourWatch.Neighbour] {
         let index = try floating.interfaceIndex
+        let socket = try RouteSocket()
+        // An entry stays when a floating address moves to this host, which would then answer its own pings.
+        let own = try socket.ask(Request.getAddress, flags: RouteSocket.dump, [UInt8](repeating: 0, count: 8))
+            .compactMap { $0[2] ?? $0[1] }
         // The attribute NDA_IFINDEX selects the interface.
-        let all = try RouteSocket().ask(
+        let all = try socket.ask(
             Request.getNeighbour, flags: RouteSocket.dump, [UInt8](repeating: 0, count: 12),
             RouteSocket.attribute(8, [UInt8](littleEndian: index)))
         // The states are NUD_REACHABLE, NUD_STALE, NUD_DELAY and NUD_PROBE. NTF_EXT_LEARNED marks an entry of another program.
@@ -113,7 +117,7 @@ struct LinuxInterfaces: HostInterfaces {
         // NDA_CACHEINFO has the time since the last use, and NDA_DST the address.
         func idleTime(_ entry: RouteSocket.Message) -> UInt64 { entry[3]?.number(at: 4, width: 4) ?? .max }
         return learned.sorted { idleTime($0) < idleTime($1) }.compactMap { entry in
-            guard let bytes = entry[1], bytes.count == 4 || bytes.count == 16 else { return nil }
+            guard let bytes = entry[1], bytes.count == 4 || bytes.count == 16, !own.contains(bytes) else { return nil }
             let (high, low) = (bytes.number(at: 0, width: 8).byteSwapped, bytes.number(at: 8, width: 8).byteSwapped)
             let address = bytes.count == 4 ? IPAddress(ipv4: UInt32(high >> 32)) : IPAddress(ipv6High: high, low: low)
             return NeighbourWatch.Neighbour(address, isReachable: entry.number(at: 8, width: 2) == 2)
