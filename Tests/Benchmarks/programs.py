@@ -10,7 +10,7 @@ from hosts import Host, address
 
 # The method, the target and the body.
 Request = tuple[str, str, object]
-COUNT, BATCH = 4000, 400
+COUNT, BATCH = 2000, 400
 
 
 def cost(host: Host, port: int, requests: Iterable[Request], records: int) -> tuple[float, float]:
