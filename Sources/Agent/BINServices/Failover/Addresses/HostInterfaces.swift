@@ -14,7 +14,8 @@ package protocol HostInterfaces: Sendable {
     /// Lets the system remove an address that the interface has, after a time; nil for never.
     func limit(_ floating: TagAddress, to lifetime: Duration?) throws(SystemError)
 
-    /// Returns the neighbours on the interface of an address, the most recently used one first. None is this host.
+    /// Returns the neighbours on the interface of an address, the most recently used one first.
+    /// The addresses of this host are left out.
     func neighbours(of floating: TagAddress) throws(SystemError) -> [NeighbourWatch.Neighbour]
     /// Makes the system find out whether a neighbour is still there.
     func ask(_ neighbour: IPAddress, beside floating: TagAddress) throws(SystemError)

@@ -24,7 +24,8 @@ struct NeighbourDuty: Sendable {
     mutating func review(_ interface: InterfaceState?, isOwner: Bool, isDoubted: Bool) async {
         collectEchoes()
         if watch.needsNeighbours(of: interface, isOwner: isOwner, isDoubted: isDoubted, at: clock.now) {
-            let known = await neighbours()
+            // Without the table, no answer could be seen.
+            guard let known = await neighbours() else { return watch.noteUnasked() }
             // The link-local address of a router can work in the wrong VLAN, which shows nothing about IPv4.
             let alike = known.filter { hasSameFamily($0.address) }
             for neighbour in watch.take(watch.needsEcho && alike.count > 1 ? alike : known, at: clock.now) {
@@ -38,16 +39,15 @@ struct NeighbourDuty: Sendable {
                 if watch.needsEcho { await ping(neighbour) }
             }
         } else if watch.needsSample(at: clock.now) {
-            let known = await neighbours().map(\.address).filter(hasSameFamily)
+            let known = await neighbours()?.map(\.address).filter(hasSameFamily) ?? []
             for neighbour in watch.sample(known, at: clock.now) { await ping(neighbour) }
         }
     }
 
     private func hasSameFamily(_ neighbour: IPAddress) -> Bool { neighbour.isIPv6 == address.address.isIPv6 }
 
-    private func neighbours() async -> [NeighbourWatch.Neighbour] {
-        (try? await Current.onInterfaces { [address] host throws(SystemError) in try host.neighbours(of: address) })
-            ?? []
+    private func neighbours() async -> [NeighbourWatch.Neighbour]? {
+        try? await Current.onInterfaces { [address] host throws(SystemError) in try host.neighbours(of: address) }
     }
 
     private mutating func ping(_ neighbour: IPAddress) async {
