@@ -32,19 +32,20 @@ struct AgentRestart {
         if hasPaused { await resume() }
     }
 
-    /// Returns false if an operator has paused failover already, or if the agent is silent, and so holds no tag.
+    /// Returns false if an operator has paused failover already, or if no agent listens.
     private func pause() async throws -> Bool {
-        guard let orders = try? await agent.orders, !orders.contains(where: { $0["kind"] == "pause" }) else {
-            return false
-        }
         do {
+            guard try await !agent.orders.contains(where: { $0["kind"] == "pause" }) else { return false }
             try await agent.order(.pause, [("reason", "an agent restarts"), ("seconds", "\(Self.longestPause)")])
+            return true
+        } catch is NoAgent {
+            Terminal.complain("warning: failover is not paused for the restart, because no agent answers")
+            return false
         } catch {
             throw CommandFailure(
                 "the agent is not restarted, because failover cannot be paused: \(error); "
                     + "'\(Self.command)' restarts it all the same, and may move the tags")
         }
-        return true
     }
 
     private func resume() async {
