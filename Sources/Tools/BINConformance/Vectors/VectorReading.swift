@@ -34,7 +34,7 @@ package enum VectorReading: Equatable, CustomStringConvertible {
         json.object(description.nodes, bytes)
         self = .read(
             message: description.message?.description ?? "", layout: description.layout ?? "",
-            fields: (try? JSONParser.parse(Array(output.string.utf8))) ?? .null, routing: description.routing)
+            fields: (try? JSONParser.parse(output.bytes)) ?? .null, routing: description.routing)
     }
 
     /// Returns the packets inside an envelope; nil if the envelope is refused.

@@ -48,7 +48,7 @@ final class HEPSender: Sendable {
         PacketJSON(text).packet(bytes, header, description, from: origin)
         text.truncate(to: text.count - 1)
         let id = description.correlationID(in: bytes)
-        let packet = HEPPacket(Array(text.string.utf8), from: origin, correlationID: id).bytes
+        let packet = HEPPacket(text.bytes, from: origin, correlationID: id).bytes
         _ = write(socket, packet, packet.count)
     }
 }
