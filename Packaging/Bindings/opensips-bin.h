@@ -69,7 +69,7 @@ void osbin_free(osbin_task *task);
 const char *osbin_text(osbin_task *task, int record, const char *path, size_t *length);
 
 /* Returns a whole number, the length of a list, or 1 and 0 for true and false; `fallback` for anything else, such as `time`.
- * Cast an id to uint64_t. Ids are exact, so packets lack the command's members that repeat them, such as contactIdText. */
+ * Cast an id to uint64_t. Records of packets lack the texts that the command line adds for large ids, such as contactIdText. */
 int64_t osbin_integer(osbin_task *task, int record, const char *path, int64_t fallback);
 
 /* Returns the whole batch, one line of JSON per record. */

@@ -36,7 +36,7 @@ struct OpenBatch {
         return try? JSONParser.parse(Array(batch.lines[start..<end]), isStrict: false)
     }
 
-    /// Returns the mark before the value of a member or an element; nil if there is none.
+    /// Finds a member of an object by name, or an element of a list by index. Returns the mark just before its value.
     private func markBefore(_ step: ArraySlice<UInt8>, inside opening: Int) -> Int? {
         let isList = batch.lines[marks[opening].offset] == UInt8(ascii: "[")
         let wanted = isList ? Int(String(decoding: step, as: UTF8.self)) : nil

@@ -68,7 +68,7 @@ struct AgentStories {
             $0["holds"]?.array?.isEmpty == false && !affected.contains($0.plain("node"))
         }
         let gaps = unexplained.map {
-            "node \($0.plain("node")) got it by a sync or before these events, so no effects are shown there"
+            "node \($0.plain("node")) shows no effect above; it may have got the record by a sync, or before these events"
         }
         return [extent] + past + stories.flatMap(holdings) + (past.isEmpty ? [] : gaps) + verdicts
     }

@@ -10,8 +10,8 @@ extension DiagnosticRule {
         traits: [.blocksSyncs, .hasSeveralSources], needsAnswers: true,
         consequences: [.notSynced, .noSeed, .lostUpdates, .differentData],
         explanation: """
-            A capability was disabled on a running node. The node announced that the capability is no longer synced, \
-            and has since neither asked for a sync nor sent data for it.
+            A capability was disabled on a running node. The node has announced that the capability is not synced. \
+            Since then, the node has sent no data of that capability, and no request for a sync.
 
             The node also drops that capability's data from other nodes, although all links stay up.
 
